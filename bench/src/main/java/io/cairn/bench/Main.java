@@ -1,6 +1,7 @@
 package io.cairn.bench;
 
 import io.cairn.bench.cluster.ClusterCommand;
+import io.cairn.bench.cluster.GroupCommand;
 import io.cairn.bench.compare.CompareCommand;
 import io.cairn.bench.compare.EventLoopsCommand;
 import io.cairn.bench.compare.LargeCommand;
@@ -14,6 +15,7 @@ import io.cairn.bench.recovery.PartialSyncCommand;
 import io.cairn.bench.recovery.RepairCommand;
 import io.cairn.bench.recovery.RestartCommand;
 import io.cairn.bench.recovery.SynchronousCommand;
+import io.cairn.bench.release.ReportCommand;
 import io.cairn.bench.scale.ApplicationsCommand;
 import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.ScaleCommand;
@@ -36,6 +38,7 @@ import picocli.CommandLine.Model.OptionSpec;
         mixinStandardHelpOptions = true,
         description = "Benchmarks Cairn and compares it with other Redis-protocol servers.",
         subcommands = {
+            ReportCommand.class,
             CompareCommand.class,
             EventLoopsCommand.class,
             ScaleCommand.class,
@@ -51,6 +54,7 @@ import picocli.CommandLine.Model.OptionSpec;
             PartialSyncCommand.class,
             RepairCommand.class,
             SynchronousCommand.class,
+            GroupCommand.class,
             BackupCommand.class,
             ClusterCommand.class,
             PagesCommand.class,

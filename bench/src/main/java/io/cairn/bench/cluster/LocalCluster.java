@@ -23,7 +23,7 @@ final class LocalCluster implements AutoCloseable {
     private static final int MEETINGS = 20;
     private static final int BUS_PORT_OFFSET = 10_000;
     private static final String KEY = "{06S}trail"; // slot 0
-    private static final long TIMEOUT_NANOS = 120_000_000_000L;
+    static final long TIMEOUT_NANOS = 120_000_000_000L;
 
     private final List<ServerProcess> nodes = new ArrayList<>();
 

@@ -2,16 +2,10 @@ package io.cairn.bench.cluster;
 
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Scratch;
-import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
-import io.cairn.server.cli.Cairn;
-import io.cairn.server.tool.Console;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.IntToDoubleFunction;
@@ -27,19 +21,13 @@ final class RelayCost {
 
     static ResultTable measure(Scratch scratch, int requests, ProgressOutput progress)
             throws IOException, InterruptedException {
-        int[] ports = {ServerProcess.freePort(), ServerProcess.freePort()};
-        try (ServerProcess primary = node("primary", scratch, ports[0]);
-                ServerProcess relay = node("relay", scratch, ports[1]);
-                ServerProcess third = node("third", scratch, 0)) {
-            List<String> create = new ArrayList<>(List.of("group", "create"));
-            for (ServerProcess node : List.of(primary, relay, third)) {
-                node.start();
-                create.add("127.0.0.1:" + node.port());
-            }
-            ByteArrayOutputStream output = new ByteArrayOutputStream();
-            if (Cairn.run(Console.of("cairn", output, output), create.toArray(String[]::new)) != 0) {
-                throw new IOException(output.toString(StandardCharsets.UTF_8));
-            }
+        try (LocalGroup group = new LocalGroup()) {
+            group.start(scratch);
+            LocalGroup.Member primary = group.awaitPrimary();
+            int[] ports = {
+                primary.primaryPort().port(),
+                group.others(primary).get(0).primaryPort().port()
+            };
             ResultTable table =
                     new ResultTable("The primary port of a standalone group", "", "direct", "relayed", "difference");
             for (String test : List.of("set", "get")) {
@@ -65,22 +53,6 @@ final class RelayCost {
 
     private static Spread perRound(IntToDoubleFunction result) {
         return Spread.of(IntStream.range(0, ROUNDS).mapToDouble(result).toArray());
-    }
-
-    private static ServerProcess node(String name, Scratch scratch, int primaryPort) throws IOException {
-        return ServerProcess.cairn(
-                name,
-                Scratch.root(),
-                scratch.directory("group-" + name),
-                ServerProcess.freePort(),
-                "--group-enabled",
-                "yes",
-                "--memory-budget",
-                "1gb",
-                "--cluster-port",
-                Integer.toString(ServerProcess.freePort()),
-                "--primary-port",
-                Integer.toString(primaryPort));
     }
 
     /** Returns the rates by port and round. The ports alternate, so that both run under the same conditions. */

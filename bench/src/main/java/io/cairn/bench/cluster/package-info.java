@@ -1,4 +1,7 @@
-/** {@code cairn-bench cluster}: the overhead of cluster mode, failover time and slot migration. */
+/**
+ * {@code cairn-bench cluster} and {@code cairn-bench group}: the overhead of each mode, failover time and slot
+ * migration.
+ */
 @NullMarked
 package io.cairn.bench.cluster;
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.bench.Main;
+import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -254,6 +255,17 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
+    void reportsTheWritesAndFailoversOfAGroup() throws Exception {
+        String printed = Program.run(
+                        Scratch.root().resolve("bin/cairn-bench"), "report", "--steps", "group", "--trial", directory)
+                .orThrow();
+        assertTrue(printed.contains("step group: completed"), printed);
+        String data = Files.readString(directory.resolve("docs/reference/benchmarks.json"));
+        assertTrue(data.contains("\"kill -9 / cairn / lost writes\": [0, 0, 0]"), data);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));
@@ -264,6 +276,9 @@ class RunnerIT {
         for (String arguments : List.of(
                 "compare --rates 1000",
                 "applications --rounds 0",
+                "group --rounds 0",
+                "report --steps unknown",
+                "report --render --steps group",
                 "applications --hot-sizes 50",
                 "event-loops --loops 0",
                 "event-loops --mode redis",

@@ -1,0 +1,360 @@
+package io.cairn.bench.release;
+
+import static io.cairn.bench.report.FigureFile.ACKNOWLEDGED;
+import static io.cairn.bench.report.FigureFile.CPU;
+import static io.cairn.bench.report.FigureFile.LOST;
+import static io.cairn.bench.report.FigureFile.P50;
+import static io.cairn.bench.report.FigureFile.P99;
+import static io.cairn.bench.report.FigureFile.RATE;
+import static io.cairn.bench.report.FigureFile.SECONDS;
+
+import io.cairn.bench.release.ReportData.Workload;
+import io.cairn.bench.report.BarChart;
+import io.cairn.bench.report.FigureFile;
+import io.cairn.bench.report.ResultTable;
+import io.cairn.bench.report.Spread;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Selects and labels the figures of each published table and chart.
+ *
+ * <p><i>Immutable.</i>
+ */
+record ReportContent(ReportData data) {
+    private static final String CAIRN = "cairn";
+    private static final String KVROCKS = "kvrocks";
+    private static final String DISK = "disk";
+    private static final String REDIS = "redis-8.6";
+    private static final String ZIPF = "zipfian mix";
+    private static final String UNIFORM = "uniform mix";
+    private static final String LATENCY = "GET and SET uniform P=1 at 20,000/s";
+    private static final String COUNT = "%,.0f";
+    private static final List<String> MODES = List.of(DISK, "memory-wal", REDIS, "valkey-9.1");
+    private static final List<String> MODE_LABELS =
+            List.of("Cairn, disk mode", "Cairn, memory mode", "Redis", "Valkey");
+    private static final List<String> KINDS =
+            List.of("sessions", "hashes", "large-hashes", "lists", "sets", "sorted-sets", "streams", "json");
+
+    /** Returns the generated sections as Markdown, by the names in their markers. */
+    Map<String, String> sections() {
+        Map<String, String> sections = new LinkedHashMap<>();
+        sections.put("setup", setup());
+        sections.put("summary", summary());
+        sections.put("throughput", throughput());
+        sections.put("latency", latency());
+        sections.put("small keys", besideKvrocks("command", smallKeys()));
+        sections.put("zipf", besideKvrocks("Zipf distribution", kinds("", KINDS, ZIPF)));
+        sections.put("uniform", besideKvrocks("uniform distribution", kinds("", KINDS, UNIFORM)));
+        sections.put(
+                "slow disk",
+                besideKvrocks("1 ms per read", kinds("slow-", List.of("sessions", "hashes", "streams"), UNIFORM)));
+        sections.put("restart", restart());
+        sections.put("resyncs", resyncs());
+        sections.put("group writes", groupWrites());
+        sections.put("failovers", failovers());
+        sections.put("queries", queries());
+        sections.put("indexing", indexing());
+        sections.put("index costs", indexCosts());
+        sections.put("steps", steps());
+        return sections;
+    }
+
+    String applicationsChart() {
+        List<String> servers = List.of(CAIRN, KVROCKS);
+        BarChart chart = new BarChart(List.of("Cairn", "Kvrocks"));
+        int top = chart.legend();
+        chart.panel(
+                0,
+                top,
+                "Requests per second, Zipf distribution of keys",
+                bars(kinds("", KINDS, ZIPF), servers, RATE),
+                true);
+        return chart.document(chart.panel(
+                1,
+                top,
+                "Requests per second, uniform distribution of keys",
+                bars(kinds("", KINDS, UNIFORM), servers, RATE),
+                true));
+    }
+
+    String memoryChart() {
+        BarChart chart = new BarChart(MODE_LABELS);
+        int top = chart.legend();
+        chart.panel(0, top, "Requests per second (more is better)", bars(commands(), MODES, RATE), true);
+        return chart.document(chart.panel(
+                1, top, "Server CPU time per request, µs (less is better)", bars(commands(), MODES, CPU), true));
+    }
+
+    private static List<BarChart.Group> bars(List<Workload> workloads, List<String> servers, String quantity) {
+        List<BarChart.Group> groups = new ArrayList<>();
+        for (Workload workload : workloads) {
+            List<Double> values = servers.stream()
+                    .map(server ->
+                            workload.find(server, quantity).map(Spread::median).orElse(Double.NaN))
+                    .toList();
+            groups.add(new BarChart.Group(
+                    workload.label(),
+                    value -> Double.isNaN(value) ? ReportData.MISSING : Spread.rounded(value),
+                    values));
+        }
+        return groups;
+    }
+
+    private List<Workload> commands() {
+        return List.of(
+                data.workload("GET", "memory", "GET P=16"),
+                data.workload("SET", "memory", "SET P=16"),
+                data.workload("ZADD on one key", "memory", "ZADD P=16 100,000"));
+    }
+
+    private List<Workload> smallKeys() {
+        return List.of(
+                data.workload("GET", "small-keys", "GET"),
+                data.workload("GET of absent keys", "small-keys", "GET absent"),
+                data.workload("SET of new keys", "small-keys", "SET new"),
+                data.workload("SET of existing keys", "small-keys", "SET existing"));
+    }
+
+    private List<Workload> kinds(String stepPrefix, List<String> kinds, String workload) {
+        return kinds.stream()
+                .map(kind -> data.workload(label(kind), stepPrefix + kind, workload))
+                .toList();
+    }
+
+    private static String label(String kind) {
+        return switch (kind) {
+            case "hashes" -> "hashes of 1 KB";
+            case "large-hashes" -> "hashes of 10 KB";
+            case "json" -> "JSON documents";
+            default -> kind.replace('-', ' ');
+        };
+    }
+
+    /** Names the steps of each setup if there are several, so that no figure is attributed to the wrong release. */
+    private String setup() {
+        Map<Setup, List<String>> setups = new LinkedHashMap<>();
+        data.steps()
+                .forEach((name, step) -> setups.computeIfAbsent(step.setup(), absent -> new ArrayList<>())
+                        .add(name));
+        StringBuilder text = new StringBuilder();
+        setups.forEach((setup, names) -> text.append("The results")
+                .append(setups.size() == 1 ? "" : " of `" + String.join("`, `", names) + "`")
+                .append(" were measured with " + setup.describe() + ".\n"));
+        data.steps().forEach((name, step) -> {
+            if (step.failure() != null) {
+                text.append("The step `" + name + "` failed (" + step.failure() + ").\n");
+            }
+        });
+        return text.toString();
+    }
+
+    private String summary() {
+        ResultTable table = table("data", "measurement", "Cairn", "peer");
+        String small = "16,000,000 small keys in 512 MiB";
+        summarize(table, small, data.workload("GET per second", "small-keys", "GET"), CAIRN, KVROCKS, RATE);
+        summarize(
+                table, "", data.workload("SET of new keys per second", "small-keys", "SET new"), CAIRN, KVROCKS, RATE);
+        summarize(
+                table,
+                "",
+                data.workload("SET of existing keys per second", "small-keys", "SET existing"),
+                CAIRN,
+                KVROCKS,
+                RATE);
+        summarize(
+                table,
+                "1.1 GB of hashes in 512 MiB",
+                data.workload("full resync, seconds", "hashes", "full resync"),
+                CAIRN,
+                KVROCKS,
+                SECONDS);
+        summarize(
+                table,
+                "",
+                data.workload("restart and partial resync, seconds", "hashes", "partial resync"),
+                CAIRN,
+                KVROCKS,
+                SECONDS);
+        summarize(
+                table,
+                "1,000,000 keys that fit in memory",
+                data.workload("GET per second", "memory", "GET P=16"),
+                DISK,
+                REDIS,
+                RATE);
+        summarize(table, "", data.workload("SET per second", "memory", "SET P=16"), DISK, REDIS, RATE);
+        summarize(
+                table, "", data.workload("p99 at 20,000 requests per second, ms", "memory", LATENCY), DISK, REDIS, P99);
+        summarize(
+                table,
+                "",
+                data.workload("restart after `kill -9`, seconds", "restart", "restart"),
+                CAIRN,
+                "redis",
+                SECONDS);
+        Workload writes = data.workload("SET per second", "group", "50 clients, P=16");
+        Workload pause = data.workload("pause after `kill -9` with a node timeout of 2 s, seconds", "group", "kill -9");
+        return table.row("a group of three on one machine", writes.label(), writes.median(CAIRN, RATE), "")
+                .row("", pause.label(), pause.median(CAIRN, SECONDS), "")
+                .markdown();
+    }
+
+    private static void summarize(
+            ResultTable table, String dataset, Workload row, String own, String peer, String quantity) {
+        String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis: ";
+        table.row(dataset, row.label(), row.median(own, quantity), product + row.median(peer, quantity));
+    }
+
+    private String throughput() {
+        Stream<String> header = Stream.concat(
+                Stream.of("requests per second"), commands().stream().map(Workload::label));
+        return byMode(
+                table(header.toArray(String[]::new)),
+                mode -> commands().stream().map(command -> command.range(mode, RATE)));
+    }
+
+    private String latency() {
+        Workload mix = data.workload("", "memory", LATENCY);
+        return byMode(
+                table(
+                        "server",
+                        "p50, ms",
+                        "p99, ms",
+                        "p99.9, ms",
+                        "longest, ms",
+                        "client pause, ms",
+                        "resident memory, MB"),
+                mode -> Stream.of(P50, P99, "p99.9 ms", "longest ms", "client pause ms", "resident MB")
+                        .map(quantity -> mix.median(mode, quantity)));
+    }
+
+    private static String byMode(ResultTable table, Function<String, Stream<String>> cells) {
+        for (int i = 0; i < MODES.size(); i++) {
+            table.row(Stream.concat(Stream.of(MODE_LABELS.get(i)), cells.apply(MODES.get(i)))
+                    .toList());
+        }
+        return table.markdown();
+    }
+
+    private static String besideKvrocks(String heading, List<Workload> rows) {
+        ResultTable table = table(
+                heading, "Cairn, per second", "Kvrocks, per second", "ratio", "Cairn's p99, ms", "Kvrocks's p99, ms");
+        for (Workload row : rows) {
+            table.row(
+                    row.label(),
+                    row.median(CAIRN, RATE),
+                    row.median(KVROCKS, RATE),
+                    row.range(CAIRN, "ratio to kvrocks"),
+                    row.median(CAIRN, P99),
+                    row.median(KVROCKS, P99));
+        }
+        return table.markdown();
+    }
+
+    private String restart() {
+        Workload restart = data.workload("", "restart", "restart");
+        return table("server", "seconds to the first GET", "acknowledged writes lost")
+                .row("Cairn", restart.range(CAIRN, SECONDS), lostWrites(restart, CAIRN))
+                .row("Redis", restart.range("redis", SECONDS), lostWrites(restart, "redis"))
+                .markdown();
+    }
+
+    private static String lostWrites(Workload workload, String server) {
+        return workload.find(server, LOST).isEmpty()
+                ? ReportData.MISSING
+                : workload.formatted(server, LOST, COUNT) + " of " + workload.formatted(server, ACKNOWLEDGED, COUNT);
+    }
+
+    private String resyncs() {
+        ResultTable table = table("seconds", "full, Cairn", "full, Kvrocks", "partial, Cairn", "partial, Kvrocks");
+        for (String kind : List.of("hashes", "large-hashes", "streams")) {
+            Workload full = data.workload("", kind, "full resync");
+            Workload partial = data.workload("", kind, "partial resync");
+            table.row(
+                    label(kind),
+                    full.range(CAIRN, SECONDS),
+                    full.range(KVROCKS, SECONDS),
+                    partial.range(CAIRN, SECONDS),
+                    partial.range(KVROCKS, SECONDS));
+        }
+        return table.markdown();
+    }
+
+    private String groupWrites() {
+        return requests(
+                "SET",
+                Stream.of("50 clients, P=16", "50 clients, P=1", "1 client, P=1")
+                        .map(name -> data.workload(name, "group", name)));
+    }
+
+    private String failovers() {
+        ResultTable table = table("signal to the primary", "pause, seconds", "acknowledged writes lost");
+        for (String signal : List.of("SIGTERM", "kill -9")) {
+            Workload row = data.workload("`" + signal + "`", "group", signal);
+            table.row(row.label(), row.range(CAIRN, SECONDS), lostWrites(row, CAIRN));
+        }
+        return table.markdown();
+    }
+
+    private String queries() {
+        String recall = data.workload("", "vectors", "EF_RUNTIME 40").formatted(CAIRN, "recall", "%.3f");
+        return requests(
+                "query",
+                Stream.of(
+                        data.workload("two tags", "queries", "two tags"),
+                        data.workload("two tags with SORTBY", "queries", "two tags, SORTBY"),
+                        data.workload("a numeric range", "queries", "range"),
+                        data.workload("two words", "queries", "two words"),
+                        data.workload("nearest vectors, FLAT", "vectors", "exact scan"),
+                        data.workload("nearest vectors, HNSW (recall " + recall + ")", "vectors", "EF_RUNTIME 40")));
+    }
+
+    private static String requests(String heading, Stream<Workload> rows) {
+        ResultTable table = table(heading, "per second", "p50, ms", "p99, ms");
+        rows.forEach(
+                row -> table.row(row.label(), row.range(CAIRN, RATE), row.median(CAIRN, P50), row.median(CAIRN, P99)));
+        return table.markdown();
+    }
+
+    private String indexing() {
+        ResultTable table = table("operation", "seconds");
+        for (Workload row : List.of(
+                data.workload("building the index of 100,000 hashes", "queries", "FT.CREATE"),
+                data.workload("building the HNSW index of 20,000 vectors", "vectors", "FT.CREATE hnsw100"),
+                data.workload("recovery of one index", "index-costs", "one index"),
+                data.workload("recovery of 500 indexes", "index-costs", "an index per tenant"))) {
+            table.row(row.label(), row.median(CAIRN, SECONDS));
+        }
+        return table.markdown();
+    }
+
+    private String indexCosts() {
+        return table("measurement", "with an index", "without")
+                .row(indexCost("imported texts per second", "isolation", "without an index", RATE))
+                .row(indexCost("p99 of SET during the import, ms", "isolation", "without an index", P99))
+                .row(indexCost("the same at equal import rates", "isolation", "without, same rate", P99))
+                .row(indexCost("EXPIRE per second", "expire", "without an index", RATE))
+                .markdown();
+    }
+
+    private List<String> indexCost(String label, String part, String reference, String quantity) {
+        Workload with = data.workload(label, "index-costs", FigureFile.name(part, "with an index"));
+        Workload without = data.workload(label, "index-costs", FigureFile.name(part, reference));
+        return List.of(label, with.median(CAIRN, quantity), without.median(CAIRN, quantity));
+    }
+
+    private String steps() {
+        ResultTable table = table("step", "arguments of `bin/cairn-bench`");
+        data.steps().forEach((name, step) -> table.row("`" + name + "`", "`" + step.command() + "`"));
+        return table.markdown();
+    }
+
+    private static ResultTable table(String... header) {
+        return new ResultTable("", header);
+    }
+}

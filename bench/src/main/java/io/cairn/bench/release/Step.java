@@ -1,0 +1,103 @@
+package io.cairn.bench.release;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * One invocation of a benchmark, which is the unit that a report resumes and repeats.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param command the arguments of {@code cairn-bench}, separated by spaces
+ * @param keepsDatasets whether the benchmark gets {@code --data}
+ */
+record Step(String name, String command, boolean keepsDatasets) {
+    private static final String WARMUP = " --warmup 12 --peer-warmup 5";
+    private static final String MIXES = "--parts zipf,uniform";
+    private static final String RESYNCS_AND_MIXES =
+            "--parts partial,zipf,uniform --resync-rounds 1 --resync-limit 150 --missed-writes 30000";
+    private static final String SLOW_DISK = "--parts uniform --disk slow";
+
+    /** The labels of the tables and charts, and the methods in the manual, state the sizes of these steps. */
+    static final List<Step> ALL = List.of(
+            new Step(
+                    "memory",
+                    "compare --modes disk,memory-wal,redis-8.6,valkey-9.1 --keys 1000000 --latency 20000"
+                            + " --seconds 3 --workloads get,set,zadd:100000 --pipeline 16 --requests 300000 --rounds 3"
+                            + " --warmup 3 --peer-warmup 1 --settle 100",
+                    false),
+            new Step(
+                    "small-keys",
+                    "scale --parts keys --keys 16000000 --workloads get,absent,new,existing --rounds 3 --seconds 2"
+                            + WARMUP,
+                    true),
+            new Step("restart", "restart --peer redis-8.6 --keys 1000000 --rounds 3 --write-millis 1500", false),
+            new Step("group", "group --keys 100000 --rounds 3 --seconds 2 --warmup 30 --node-timeout 2000", false),
+            applications("", "sessions", MIXES),
+            applications("", "hashes", RESYNCS_AND_MIXES),
+            applications("", "large-hashes", RESYNCS_AND_MIXES),
+            applications("", "lists", MIXES),
+            applications("", "sets", MIXES),
+            applications("", "sorted-sets", MIXES),
+            applications("", "streams", RESYNCS_AND_MIXES),
+            applications("", "json", MIXES),
+            applications("slow-", "sessions", SLOW_DISK),
+            applications("slow-", "hashes", SLOW_DISK),
+            applications("slow-", "streams", SLOW_DISK),
+            new Step(
+                    "index-costs",
+                    "search --servers cairn --parts isolation,expire,recovery --expiring-keys 10000"
+                            + " --indexes 500 --recovery-seconds 30 --seconds 4 --warmup 8",
+                    false),
+            new Step(
+                    "queries",
+                    "search --servers cairn --parts build,queries --documents 100000 --seconds 2 --warmup 6",
+                    true),
+            new Step(
+                    "vectors",
+                    "search --servers cairn --parts vectors --vectors 20000 --dimensions 384"
+                            + " --ef-construction 100 --ef-runtime 40 --seconds 2 --warmup 5",
+                    false));
+
+    private static final Map<String, Integer> TRIAL_VALUES = Map.ofEntries(
+            Map.entry("--keys", 1000),
+            Map.entry("--requests", 5000),
+            Map.entry("--missed-writes", 100),
+            Map.entry("--documents", 5000),
+            Map.entry("--vectors", 500),
+            Map.entry("--expiring-keys", 100),
+            Map.entry("--indexes", 3),
+            Map.entry("--write-millis", 200),
+            Map.entry("--rounds", 1),
+            Map.entry("--seconds", 1),
+            Map.entry("--warmup", 0),
+            Map.entry("--peer-warmup", 0));
+
+    private static Step applications(String prefix, String kind, String parts) {
+        int seconds = kind.equals("sessions") ? 4 : 2; // The rate of sessions varies too much in shorter rounds.
+        return new Step(
+                prefix + kind,
+                "applications --kinds " + kind + " --keys 1100000 " + parts + " --rounds 3 --seconds " + seconds
+                        + WARMUP,
+                true);
+    }
+
+    List<String> arguments() {
+        return List.of(command.split(" "));
+    }
+
+    /** Returns whether the benchmark also writes an HTML report. */
+    boolean writesHtml() {
+        return Set.of("compare", "restart").contains(arguments().get(0));
+    }
+
+    /** Returns this step at a size that only shows that it works. */
+    Step trial() {
+        String reduced = command;
+        for (Map.Entry<String, Integer> option : TRIAL_VALUES.entrySet()) {
+            reduced = reduced.replaceFirst(option.getKey() + " [0-9]+", option.getKey() + " " + option.getValue());
+        }
+        return new Step(name, reduced, keepsDatasets);
+    }
+}

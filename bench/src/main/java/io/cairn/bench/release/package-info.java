@@ -1,0 +1,8 @@
+/**
+ * {@code cairn-bench report}, which measures a release. It runs other benchmarks as child processes, collects their
+ * results in one data file, and generates the tables and charts of the manual and the README from that file.
+ */
+@NullMarked
+package io.cairn.bench.release;
+
+import org.jspecify.annotations.NullMarked;

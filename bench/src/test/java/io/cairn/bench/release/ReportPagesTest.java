@@ -1,0 +1,61 @@
+package io.cairn.bench.release;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.bench.report.Spread;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+class ReportPagesTest {
+    private static final String BEGIN = "<!-- cairn-bench report: table -->";
+    private static final String END = "<!-- cairn-bench report: end -->";
+    private static final Map<String, String> SECTIONS = Map.of("table", "new\n");
+
+    @Test
+    void replacesOnlyTheMarkedSections() throws IOException {
+        String page = ("before" + BEGIN + "old" + END + "after").repeat(2);
+        assertEquals(page.replace("old", "\n\nnew\n\n"), ReportPages.filled("page", page, SECTIONS));
+    }
+
+    @Test
+    void refusesUnknownAndUnpairedMarkers() {
+        for (String page : List.of(BEGIN, END, BEGIN + "prose" + BEGIN + END, BEGIN.replace("table", "other") + END)) {
+            assertThrows(IOException.class, () -> ReportPages.filled("page", page, SECTIONS), page);
+        }
+    }
+
+    @Test
+    void showsMissingAndAbandonedMeasurements() {
+        Map<String, Spread> figures = Map.of(
+                "9 streams / full resync / cairn / abandoned after seconds", Spread.of(150.04),
+                "9 streams / full resync / kvrocks / seconds", Spread.of(0.126, 9.996, 1234));
+        ReportContent content = new ReportContent(new ReportData(Map.of("streams", result("1", null, figures))));
+        String table = content.sections().get("resyncs");
+        assertTrue(
+                table.contains("| streams | over 150 | 10.0 (0.13 to 1,230) | not measured | not measured |"), table);
+        assertFalse((content.applicationsChart() + content.memoryChart()).contains("NaN"));
+    }
+
+    @Test
+    void namesFailedStepsAndThoseOfAnotherRelease() {
+        ReportData data = new ReportData(
+                Map.of("sets", result("1", null, Map.of()), "lists", result("2", "exit status 1", Map.of())));
+        assertEquals(
+                Set.of(
+                        "The results of `sets` were measured with Cairn 1, on a machine.",
+                        "The results of `lists` were measured with Cairn 2, on a machine.",
+                        "The step `lists` failed (exit status 1)."),
+                new ReportContent(data).sections().get("setup").lines().collect(Collectors.toSet()));
+    }
+
+    private static StepResult result(String version, String failure, Map<String, Spread> figures) {
+        return new StepResult("", new Setup("a machine", Map.of("Cairn", version)), "2020-01-01", 1, failure, figures);
+    }
+}
