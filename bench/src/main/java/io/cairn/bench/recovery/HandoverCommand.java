@@ -117,12 +117,15 @@ public final class HandoverCommand implements Callable<Integer> {
                 ServerProcess replica = node("replica", scratch)) {
             ReplicationPair pair = new ReplicationPair(primary, replica);
             startCold(primary);
-            if (ReplicationPair.keys(primary) != keys()) {
-                progress.status("loading");
-                new KeyLoader(VALUE_BYTES, 1).load("127.0.0.1", primary.port(), 0, keys());
+            progress.status("loading");
+            new KeyLoader(VALUE_BYTES, 1).load("127.0.0.1", primary.port(), ReplicationPair.keys(primary), keys());
+            pair.await("end of the compactions", () -> isCompacted(primary));
+            if (Scratch.sizes(replica.directory()).isEmpty()) {
+                primary.stop();
+                copy(primary.directory(), replica.directory());
+                startCold(primary);
             }
             startReplica(pair);
-            pair.await("end of the compactions", () -> isCompacted(primary) && isCompacted(replica));
             measure(pair, report);
             replica.stop();
             primary.stop();
@@ -142,6 +145,19 @@ public final class HandoverCommand implements Callable<Integer> {
                 name, Scratch.root(), directory, ServerProcess.freePort(), directives.split(" ", -1));
         disk.attach(node, scratch);
         return node;
+    }
+
+    /** With the same SST files, a cache miss costs both nodes the same. */
+    private static void copy(Path from, Path to) throws IOException {
+        for (Path file : Scratch.sizes(from).keySet()) {
+            Path copy = to.resolve(from.relativize(file));
+            Files.createDirectories(copy.getParent());
+            if (file.toString().endsWith(".sst")) {
+                Files.createLink(copy, file);
+            } else {
+                Files.copy(file, copy);
+            }
+        }
     }
 
     private static boolean isCompacted(ServerProcess node) {
@@ -172,6 +188,8 @@ public final class HandoverCommand implements Callable<Integer> {
         warming(primary, false);
         warming(pair.replica(), false);
         Phase cold = readAfterHandover(pair);
+        progress.line(
+                text("cold successor: %,d requests, %,d disk reads", cold.load().done(), cold.diskReads()));
         pair.replica().stop();
         startReplica(pair);
 
