@@ -37,11 +37,18 @@ public final class StorageWatch {
         private boolean wasPending;
         private long completed;
         private long sinceMillis;
+        private long sampledMillis;
+
+        /** Subtracts the time since the last sample instead of adding it, so that occasional work hides no stall. */
+        void excuse(long nowMillis) {
+            sinceMillis = Math.min(nowMillis, sinceMillis + 2 * (nowMillis - sampledMillis));
+        }
 
         long stalledMillis(boolean isPending, long nowCompleted, long nowMillis) {
             if (!isPending || !wasPending || nowCompleted != completed) {
                 sinceMillis = nowMillis;
             }
+            sampledMillis = nowMillis;
             wasPending = isPending;
             completed = nowCompleted;
             return nowMillis - sinceMillis;
@@ -106,7 +113,10 @@ public final class StorageWatch {
 
     /** The flush of a very large write sorts its rows for a long time before it writes any. */
     private long flushMillis(Keyspace keyspace, long now) {
-        boolean isPending = !flushWork.isWorking() && !awaitedFlusher(keyspace).isEmpty();
+        if (flushWork.isWorking()) {
+            flushes.excuse(now);
+        }
+        boolean isPending = !awaitedFlusher(keyspace).isEmpty();
         long steps = isPending ? context.changeCount() + keyspace.diskStore().flushSteps() : 0;
         return flushes.stalledMillis(isPending, steps, now);
     }

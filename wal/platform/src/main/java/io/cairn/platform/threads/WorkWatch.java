@@ -29,12 +29,11 @@ public final class WorkWatch {
 
     private static final long MAX_WORK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** The CPU time of a thread when it was first examined, and at the last sample. */
-    private record CpuTime(long firstNanos, long lastNanos) {}
-
     private final Supplier<? extends Collection<Thread>> awaited;
     private final long maxWorkNanos;
-    private Map<Long, CpuTime> examined = Map.of(); // by thread ID
+    // The CPU time by thread ID, when a thread was first examined during this wait, and at the last sample.
+    private final Map<Long, Long> firstExamined = new HashMap<>();
+    private Map<Long, Long> examined = Map.of();
     private long sampledNanos;
     private boolean isWorking;
 
@@ -56,32 +55,36 @@ public final class WorkWatch {
     synchronized boolean isWorking(long nowNanos) {
         long elapsedNanos = nowNanos - sampledNanos;
         if (elapsedNanos >= MIN_INTERVAL_NANOS) {
-            Map<Long, CpuTime> previous = examined;
+            Map<Long, Long> previous = examined;
             examined = new HashMap<>();
             sampledNanos = nowNanos;
             isWorking = false;
             for (Thread thread : awaited.get()) {
                 isWorking |= examine(thread.getId(), previous, elapsedNanos);
             }
+            if (examined.isEmpty()) {
+                firstExamined.clear();
+            }
         }
         return isWorking;
     }
 
     /** Samples a thread, and returns whether it works or waits for the lock of one that does. */
-    private boolean examine(long id, Map<Long, CpuTime> previous, long elapsedNanos) {
+    private boolean examine(long id, Map<Long, Long> previous, long elapsedNanos) {
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         ThreadInfo info = threads.getThreadInfo(id); // without a stack trace, this needs no safepoint
         if (info == null || examined.containsKey(id) || !threads.isThreadCpuTimeSupported()) {
             return false;
         }
         long cpuNanos = threads.getThreadCpuTime(id);
-        CpuTime before = previous.getOrDefault(id, new CpuTime(cpuNanos, cpuNanos));
-        examined.put(id, new CpuTime(before.firstNanos(), cpuNanos));
+        long recentNanos = cpuNanos - previous.getOrDefault(id, cpuNanos);
+        long totalNanos = cpuNanos - firstExamined.computeIfAbsent(id, any -> cpuNanos);
+        examined.put(id, cpuNanos);
         if (info.getLockOwnerId() > 0) {
             return examine(info.getLockOwnerId(), previous, elapsedNanos);
         }
         return info.getThreadState() == Thread.State.RUNNABLE
-                && cpuNanos - before.lastNanos() > (info.isInNative() ? elapsedNanos / NATIVE_DIVISOR : 0)
-                && cpuNanos - before.firstNanos() <= maxWorkNanos;
+                && recentNanos > (info.isInNative() ? elapsedNanos / NATIVE_DIVISOR : 0)
+                && totalNanos <= maxWorkNanos;
     }
 }

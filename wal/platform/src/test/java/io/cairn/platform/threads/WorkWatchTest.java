@@ -118,11 +118,18 @@ class WorkWatchTest {
     }
 
     @Test
-    void anEndlessLoopIsNoWorkAndEachWaitHasItsOwnLimit() {
+    void anEndlessLoopIsNoWorkAndEachWaitHasItsOwnLimit() throws InterruptedException {
         watch = new WorkWatch(() -> awaited, TimeUnit.MILLISECONDS.toNanos(300));
         awaited.add(Thread.currentThread());
         sampleAfter(100, 0);
         assertFalse(sampleAfter(400, 301));
+
+        awaited.clear();
+        startChain(first);
+        sampleAfter(100, 0);
+        awaited.add(Thread.currentThread());
+        sampleAfter(100, 0);
+        assertFalse(sampleAfter(100, 10), "the same wait has depended on another thread meanwhile");
 
         awaited.clear();
         assertFalse(sampleAfter(100, 10));
