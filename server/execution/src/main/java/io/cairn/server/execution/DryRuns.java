@@ -97,7 +97,7 @@ final class DryRuns {
         return only > 0 && only < request.args().length ? request.args()[only] : null;
     }
 
-    static boolean accessesOnlyKeys(CommandTable.Entry entry) {
+    private static boolean accessesOnlyKeys(CommandTable.Entry entry) {
         return (entry.isPlain() || (entry.is(Flag.BLOCKING) && entry.onlyKey() != 0))
                 && !entry.is(Flag.REMOTE)
                 && !entry.is(Flag.RUNS_SCRIPT);
