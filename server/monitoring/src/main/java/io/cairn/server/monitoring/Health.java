@@ -488,7 +488,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     found,
                     "primary_port_closed",
                     "The primary port of this node refuses connections, although the group has a primary.",
-                    "Check that this node can connect to the primary, and that no other program uses the port. The server log has the cause.");
+                    "If the replication link is down, restore it, which opens the port. Otherwise check that no other program uses the port. See the server log.");
         }
         if (snapshot.has("group_users_differ")) {
             warning(
