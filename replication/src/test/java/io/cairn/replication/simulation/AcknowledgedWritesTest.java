@@ -1,6 +1,7 @@
 package io.cairn.replication.simulation;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.ack.CommittedOffset;
@@ -66,6 +67,8 @@ class AcknowledgedWritesTest {
         primary.document.add(change);
         long offset = primary.replication().replicateDocument();
         CommittedOffset committed = primary.engine().context().committed();
+        assertTrue(committed.isPending(committed.ticketAt(offset)));
+        assertFalse(committed.hasPending(), "a handover does not wait for a byte that it keeps out of the WAL");
         world.run(2_000);
         assertTrue(donor.engine().offset() < offset, "a replica logs nothing after a change that it cannot store");
         donor.document.isDiskFull = false;

@@ -55,6 +55,7 @@ public final class CommittedOffset {
     private boolean primary = true; // guarded by this
     private Tail tail = keyspace -> null; // guarded by this
     private long recorded; // the last ticket that the stream records as committed; guarded by this
+    private long reserved; // the highest result of ticketAt; guarded by this
     private long base; // a ticket minus its offset; guarded by this
     private volatile int required;
     private volatile boolean active;
@@ -98,7 +99,7 @@ public final class CommittedOffset {
             required = replicas;
             active = primary && replicas > 0;
             if (replicas == 0) {
-                committed = Math.max(committed, latest);
+                committed = Math.max(committed, Math.max(latest, reserved));
             }
         }
         notifyListeners();
@@ -119,7 +120,7 @@ public final class CommittedOffset {
                 return;
             }
             offset = upTo;
-            boolean releases = hasPending();
+            boolean releases = hasPending() || isPending(reserved);
             committed = Math.max(committed, base + upTo);
             if (!releases) {
                 return;
@@ -211,6 +212,7 @@ public final class CommittedOffset {
     void restart(boolean isPrimary, long end, Supplier<int @Nullable []> tailHashes) {
         synchronized (this) {
             probes.abandon();
+            latest = Math.max(latest, reserved);
             if (hasPending()) {
                 abandoned = new Abandoned(committed, latest, abandoned.upTo());
                 committed = latest;
@@ -265,7 +267,7 @@ public final class CommittedOffset {
         if (!active || !isPending(ticket)) { // a replica can confirm a record before its rows are written
             return 0;
         }
-        latest = Math.max(latest, ticket);
+        latest = ticket;
         hashes.accept(hash -> {
             if (everything < ticket && !keys.put(hash, ticket, committed)) {
                 everything = ticket;
@@ -274,9 +276,17 @@ public final class CommittedOffset {
         return ticket;
     }
 
-    /** Returns the ticket of an offset that the WAL is about to reach, or 0 if nothing need wait for it. */
-    public long ticketAt(long end) {
-        return written(end, hashes -> {});
+    /**
+     * Returns the ticket of an offset that the WAL is about to reach, or 0 if nothing need wait for it. It is no write, so
+     * a handover, during which the WAL does not grow, abandons it instead of waiting for it.
+     */
+    public synchronized long ticketAt(long end) {
+        long ticket = base + end;
+        if (!active || !isPending(ticket)) {
+            return 0;
+        }
+        reserved = Math.max(reserved, ticket);
+        return ticket;
     }
 
     /** Returns the pending ticket that a read depends on, or 0. Call it after the read. */

@@ -135,9 +135,7 @@ public final class ConfigFile {
                         + String.join(" ", words.subList(0, Math.min(2, words.size())))); // arguments may be passwords
             default -> {
                 directive(words);
-                if (line.source().equals(ConfigReader.COMMAND_LINE)) {
-                    into.givenOnCommandLine(words.get(0));
-                }
+                into.addSource(words.get(0), line.source());
             }
         }
     }

@@ -41,7 +41,7 @@ public final class ConfigReader {
         void error(@Nullable ConfigLine line, String reason);
     }
 
-    static final String COMMAND_LINE = "the command line";
+    private static final String COMMAND_LINE = "the command line";
     private static final String STANDARD_INPUT = "standard input";
     private static final int MAX_INCLUDES = 16;
 

@@ -49,7 +49,7 @@ public final class Configuration {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
-    private final Set<String> onCommandLine = new HashSet<>();
+    private final Map<String, Set<String>> sources = new LinkedHashMap<>();
     private final boolean isEmbedded;
     private volatile Supplier<List<String>> users = List::of;
     private volatile Consumer<String> password = value -> {};
@@ -247,16 +247,16 @@ public final class Configuration {
         }
     }
 
-    /** Whether the command line sets the directive of this name, so that its line in the file has no effect. */
-    public boolean isOnCommandLine(String name) {
-        return onCommandLine.contains(name);
+    /** The {@linkplain ConfigLine#source sources} of the lines that have set the directive of this name. */
+    public Set<String> sources(String name) {
+        return Set.copyOf(sources.getOrDefault(name, Set.of()));
     }
 
-    /** Records a name or an alias for {@link #isOnCommandLine}. Call it only before the server starts. */
-    void givenOnCommandLine(String name) {
+    /** Adds to the {@link #sources} of a name or an alias. Call it only before the server starts. */
+    void addSource(String name, String source) {
         Directive directive = find(name);
         if (directive != null) {
-            onCommandLine.add(directive.name());
+            sources.computeIfAbsent(directive.name(), any -> new HashSet<>()).add(source);
         }
     }
 

@@ -233,30 +233,38 @@ class SharedSettingsIT {
         assertTrue(replica.reply("GROUP", "RESET-SETTINGS", "ALL").contains("Only the primary"));
         assertEquals("1", primary.text("GROUP", "RESET-SETTINGS", "DIRECTIVE", "HZ"));
         replica.awaitReply("[hz, 10]", "CONFIG", "GET", "hz");
+
+        nodes.configure("masteruser", "retired");
+        nodes.configure("masterauth", "old");
+        primary.text("ACL", "SETUSER", "default", "+keys");
+        primary.text("CONFIG", "SET", "requirepass", "new");
+        Await.await(
+                "the shared default user has the password",
+                () -> replica.ask("AUTH", "new").equals("OK"));
     }
 
     @Test
     @Tag("full")
     void transactionsSelfDeletionAndRejectedValues() throws Exception {
         add(Program.IN_PROCESS, Presets.NEVER_MILLIS, SHARING);
-        Node replica = nodes.get(1).with("--rename-command", "lolwut", "");
+        Node replica = nodes.get(1).with("--engine", "memory");
         Node primary = create();
         nodes.get(2).stop();
         try (RespClient client = primary.connect()) {
             client.succeed("AUTH", "retired", "old");
             client.succeed("MULTI");
             client.succeed("FLUSHALL");
-            client.succeed("CONFIG", "SET", "timeout", 1000);
+            client.succeed("CONFIG", "SET", "timeout", 1000, "maxmemory-policy", "allkeys-lru");
             client.succeed("ACL", "SETUSER", "artist", "+lolwut");
             assertEquals("[OK, OK, OK]", client.text("EXEC"));
             assertEquals("[timeout, 1000]", replica.text("CONFIG", "GET", "timeout"));
             client.succeed("CLIENT", "PAUSE", Presets.NEVER_MILLIS, "WRITE");
             assertEquals("1", client.text("ACL", "DELUSER", "retired"));
         }
-        assertEquals("[default]", replica.text("ACL", "USERS"));
-        awaitProblem(replica, "settings_rejected", "artist");
+        assertEquals("[artist, default]", replica.text("ACL", "USERS"));
+        awaitProblem(replica, "settings_rejected", "maxmemory-policy");
         primary.text("CLIENT", "UNPAUSE");
-        primary.text("ACL", "DELUSER", "artist");
+        primary.text("GROUP", "RESET-SETTINGS", "ALL");
         assertFalse(replica.text("INFO", "health").contains("settings_rejected"));
     }
 

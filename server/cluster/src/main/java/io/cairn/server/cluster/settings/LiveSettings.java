@@ -8,6 +8,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.settings.Setting;
+import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -16,6 +17,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,12 +56,23 @@ final class LiveSettings {
             return !setting.name().equals(replicationUser.isEmpty() ? Users.DEFAULT : replicationUser);
         }
         Directive directive = configuration.find(setting.name());
-        return directive != null && directive.shared();
+        // With another node's maxmemory, the policy could evict keys that neither node's own settings would.
+        boolean needsMaxmemory = Directives.MAXMEMORY_POLICY.equals(directive)
+                && configuration.text(Directives.ENGINE).equals("memory");
+        return directive != null && directive.shared() && !needsMaxmemory;
     }
 
-    /** Whether the command line overrides what CONFIG REWRITE saves. */
-    boolean isOnCommandLine(Setting setting) {
-        return setting.kind() == Setting.Kind.DIRECTIVE && configuration.isOnCommandLine(setting.name());
+    /** The settings on the command line and in included files, which may override what CONFIG REWRITE saves. */
+    Set<Setting> outsideMainFile() {
+        String file = String.valueOf(configuration.file());
+        Stream<Setting> directives = configuration.names().stream()
+                .filter(name -> !Set.of(file).containsAll(configuration.sources(name)))
+                .map(Setting::directive);
+        Stream<Setting> defined = configuration.userLines().stream()
+                .filter(line -> !line.source().equals(file))
+                .map(line -> new String(line.name().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
+                .map(Setting::user);
+        return Stream.concat(directives, defined).collect(Collectors.toSet());
     }
 
     @Nullable
@@ -120,7 +134,7 @@ final class LiveSettings {
 
     private Configuration.Change change(Setting directive, @Nullable String value) {
         if (value == null || !isShareable(directive)) {
-            throw new ConfigException("this release does not share the directive");
+            throw new ConfigException("this node does not share the directive");
         }
         return new Configuration.Change(directive.name(), value);
     }

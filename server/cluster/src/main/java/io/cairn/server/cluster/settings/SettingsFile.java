@@ -16,8 +16,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The file {@code group-settings} in the data directory. It is a {@link SettingsDocument} with two more fields on each
- * line: the value in this node's configuration, and {@code own} or {@code shared}. It is replaced atomically.
+ * The file {@code group-settings} in the data directory. It is a {@link SettingsDocument} with three more fields on each
+ * line: the two values of {@link Configured}, and {@code own} or {@code shared}. It is replaced atomically.
  *
  * <p><i>Immutable.</i>
  */
@@ -25,9 +25,14 @@ record SettingsFile(SettingsDocument document, Map<Setting, Configured> configur
     /**
      * What this node's configuration had for a shared setting, by which a start recognizes an edit.
      *
+     * @param saved the value in its main file, which differs only if another source may override that
      * @param isOwn whether the operator has saved or loaded it on this node in place of the shared value
      */
-    record Configured(@Nullable String value, boolean isOwn) {}
+    record Configured(@Nullable String value, @Nullable String saved, boolean isOwn) {
+        boolean explains(@Nullable String found) {
+            return Objects.equals(found, value) || Objects.equals(found, saved);
+        }
+    }
 
     static final String NAME = "group-settings";
 
@@ -67,12 +72,13 @@ record SettingsFile(SettingsDocument document, Map<Setting, Configured> configur
         SettingsDocument document = SettingsDocument.parse(text, suffixes);
         Map<Setting, Configured> configured = new HashMap<>();
         suffixes.forEach((setting, fields) -> {
-            SettingsDocument.require(fields.size() == 2 && fields.get(1).matches("own|shared"), "invalid fields");
+            SettingsDocument.require(fields.size() == 3 && fields.get(2).matches("own|shared"), "invalid fields");
             configured.put(
                     setting,
                     new Configured(
                             SettingsDocument.parseValue(fields.get(0)),
-                            fields.get(1).equals("own")));
+                            SettingsDocument.parseValue(fields.get(1)),
+                            fields.get(2).equals("own")));
         });
         return new SettingsFile(document, configured);
     }
@@ -80,7 +86,8 @@ record SettingsFile(SettingsDocument document, Map<Setting, Configured> configur
     void write(Path path) throws IOException {
         String text = document.encode(setting -> {
             Configured local = Objects.requireNonNull(configured.get(setting));
-            return " " + SettingsDocument.encodeValue(local.value()) + (local.isOwn() ? " own" : " shared");
+            return " " + SettingsDocument.encodeValue(local.value()) + " " + SettingsDocument.encodeValue(local.saved())
+                    + (local.isOwn() ? " own" : " shared");
         });
         PrivateFile.replace(path, text.getBytes(StandardCharsets.US_ASCII));
     }

@@ -7,11 +7,14 @@ import io.cairn.replication.Replication;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import io.cairn.server.settings.SettingChanges;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -83,7 +86,13 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
     }
 
     @Override
-    public void change(Session client, List<Setting> changed, Runnable work) {
+    public void change(Session client, List<Setting> named, Runnable work) {
+        List<Setting> changed = new ArrayList<>(named);
+        Setting defaultUser = Setting.user(Users.DEFAULT);
+        if (named.contains(Setting.directive(Directives.REQUIREPASS.name()))
+                && settings.document().entries().containsKey(defaultUser)) {
+            changed.add(defaultUser); // otherwise its shared definition would bring the former password back
+        }
         if (changed.stream().noneMatch(settings.live::isShareable)) {
             work.run(); // without the monitor, so that a hung disk does not block min-replicas-to-ack
             return;

@@ -36,7 +36,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Life cycle: {@link #open} applies the directives before the engine reads them, and {@link #applyTo} the users.
  *
- * <p><i>Guarded by the monitor of {@link SettingsReplication}</i>, except for the accessors, which never block.
+ * <p>Any thread may call the accessors, which never block.
+ *
+ * <p><i>Guarded by the monitor of {@link SettingsReplication}.</i>
  */
 public final class SharedSettings {
     private static final Logger LOG = LoggerFactory.getLogger(SharedSettings.class);
@@ -45,6 +47,7 @@ public final class SharedSettings {
 
     private final Path path;
     private final Map<Setting, String> configured = new HashMap<>(); // what the node's files and arguments have now
+    private final Map<Setting, String> saved = new HashMap<>(); // the same, if nothing overrides the main file
     private final Map<Setting, Configured> remembered = new HashMap<>(); // for each entry of the document
     private final Set<Setting> edited = new ConcurrentSkipListSet<>();
     private volatile SettingsDocument document = SettingsDocument.EMPTY;
@@ -82,7 +85,9 @@ public final class SharedSettings {
     }
 
     private void restore(Setting.Kind kind) {
-        configured.putAll(live.values(kind));
+        Map<Setting, String> values = live.values(kind);
+        configured.putAll(values);
+        saved.putAll(values);
         List<Setting> shared = new ArrayList<>();
         for (Setting setting : settingsOf(kind)) {
             Configured before = Objects.requireNonNull(remembered.get(setting));
@@ -93,10 +98,10 @@ public final class SharedSettings {
             } else if (value == null) {
                 LOG.warn("the group has deleted a user that this node's files define user={}", setting.name());
                 shared.add(setting);
-            } else if (!Objects.equals(own, before.value()) && live.isShareable(setting)) {
+            } else if (!before.explains(own) && live.isShareable(setting)) {
                 LOG.info("the configuration was edited and overrides a shared setting setting=\"{}\"", setting);
                 edited.add(setting);
-            } else if (!before.isOwn()) {
+            } else if (!before.isOwn() || !Objects.equals(own, before.saved())) {
                 shared.add(setting);
             }
         }
@@ -116,7 +121,7 @@ public final class SharedSettings {
     }
 
     private void remember(Setting setting, boolean isOwn) {
-        Configured now = new Configured(configured.get(setting), isOwn);
+        Configured now = new Configured(configured.get(setting), saved.get(setting), isOwn);
         isDirty |= !now.equals(remembered.put(setting, now));
     }
 
@@ -171,11 +176,14 @@ public final class SharedSettings {
 
     /** Records that the node's files have the live values of a kind, because they were just saved or loaded. */
     void matchFiles(Setting.Kind kind) {
-        configured.keySet().removeIf(setting -> setting.kind() == kind && !live.isOnCommandLine(setting));
-        live.values(kind).forEach(configured::putIfAbsent);
+        Set<Setting> overridden = live.outsideMainFile();
+        saved.keySet().removeIf(setting -> setting.kind() == kind);
+        saved.putAll(live.values(kind));
+        configured.keySet().removeIf(setting -> setting.kind() == kind && !overridden.contains(setting));
+        saved.forEach(configured::putIfAbsent);
         for (Setting setting : settingsOf(kind)) {
-            if (!edited.contains(setting) && !live.isOnCommandLine(setting)) {
-                remember(setting, !Objects.equals(configured.get(setting), valueOf(setting)));
+            if (!edited.contains(setting)) {
+                remember(setting, !Objects.equals(saved.get(setting), valueOf(setting)));
             }
         }
     }

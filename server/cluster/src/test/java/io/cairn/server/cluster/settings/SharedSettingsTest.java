@@ -144,6 +144,28 @@ class SharedSettingsTest {
     }
 
     @Test
+    void aRewriteRevivesNothingFromAnIncludeOrTheCommandLine() throws IOException {
+        Path included = Files.writeString(directory.resolve("included.conf"), "timeout 1\nhz 20\n");
+        start("include " + included, "--user", "app", "on");
+        receive(TIMEOUT, "0"); // A default is not written.
+        receive(Setting.directive("hz"), "30");
+        receive(APP, "off sanitize-payload resetchannels -@all");
+        rewrite();
+        receive(Setting.directive("hz"), "40");
+        restart("--user", "app", "on");
+        assertTimeout("0");
+        assertEquals("40", configuration.text(Directives.HZ));
+        assertFalse(users.find("app").user().isOn());
+    }
+
+    @Test
+    void theEvictionPolicyOfEngineMemoryStaysWithItsLimit() throws IOException {
+        start("engine memory");
+        receive(Setting.directive("maxmemory-policy"), "allkeys-lru");
+        assertEquals("noeviction", configuration.text(Directives.MAXMEMORY_POLICY));
+    }
+
+    @Test
     void aSavedLocalChangeLastsUntilThePrimaryRepeatsItsOwn() throws IOException {
         start("");
         receive(TIMEOUT, "2");
@@ -269,7 +291,7 @@ class SharedSettingsTest {
 
     @Test
     void readsFormat1AndRefusesALaterOne() throws IOException {
-        String body = "directive timeout 1 =7 =0 shared\nuser app 2 =on+%7Ea* - shared\n";
+        String body = "directive timeout 1 =7 =0 =0 shared\nuser app 2 =on+%7Ea* - - shared\n";
         Files.writeString(file(), SettingsDocument.withChecksum("cairn-settings 1\n" + body));
         start("");
         assertTimeout("7");
@@ -303,7 +325,7 @@ class SharedSettingsTest {
         String alphabet = " \n\r%=-+09az";
         int refused = 0;
         for (int round = 0; round < 2_000; round++) {
-            StringBuilder text = new StringBuilder("directive hz 1 =7 =0 own\nuser a%22 2 - =on+%7E shared");
+            StringBuilder text = new StringBuilder("directive hz 1 =7 =0 - own\nuser a%22 2 - =on+%7E - shared");
             for (int edits = random.nextInt(4); edits >= 0; edits--) {
                 int at = random.nextInt(text.length());
                 text.replace(at, at + random.nextInt(3), "" + alphabet.charAt(random.nextInt(alphabet.length())));
