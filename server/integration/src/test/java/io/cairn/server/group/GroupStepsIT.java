@@ -102,11 +102,14 @@ class GroupStepsIT {
         primary.text("EVAL", "for i = 1, 2000 do redis.call('HSET', i, 'n', i) end return 1", 0);
         TaskScheduler.Hold indexer = preferred.server().scheduler().hold("search-indexer");
         primary.text("FT.CREATE", "numbers", "SCHEMA", "n", "NUMERIC");
+        preferred.awaitReply("state=building", "INFO", "search");
+        other.awaitReply("state=ready", "INFO", "search");
         awaitStatus(primary, other + ", " + preferred);
         group("handover", primary).exited(0);
         assertTrue(other.isPrimary());
 
         indexer.close();
+        preferred.awaitReply("state=ready", "INFO", "search");
         awaitStatus(other, preferred + ", " + primary);
         group("handover", primary).exited(0);
         assertTrue(preferred.isPrimary());
