@@ -123,9 +123,9 @@ record JvmOptions(int java, CustomOptions custom) {
             return options;
         }
         if (isServer && heapMb < TINY_HEAP_MB) {
-            // The survivor spaces would otherwise grow to two ninths of the heap, and the heap budget needs that room.
-            options.addAll(List.of("-Xmn" + heapMb / 4 + "m", "-XX:MinSurvivorRatio=8"));
-            return options;
+            // The heap budget can nearly fill this heap. If a large value then stays in the young generation, the
+            // parallel collector repeats full collections for minutes, whereas the serial one uses the other spaces.
+            return List.of("-XX:+UseSerialGC", "-Xmn" + heapMb / 4 + "m");
         }
         options.add("-Xmn" + youngMb + "m");
         // Fix the sizes of the spaces: when they move, each collection copies to untouched pages, and the old

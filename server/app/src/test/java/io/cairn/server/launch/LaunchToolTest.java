@@ -135,7 +135,7 @@ class LaunchToolTest {
         assertTrue(collector("-Xmx2g", 4096, 2).containsAll(List.of(fixed, "-XX:InitialRAMPercentage=100")));
         assertTrue(collector("-Xms2g -Xmx2g", 4096, 2).contains(fixed));
         assertEquals(List.of("-XX:+UseParallelGC", "-Xmn32m"), collector("-Xms1g -Xmx2g", 4096, 2));
-        assertEquals(List.of("-XX:+UseParallelGC", "-Xmn9m", "-XX:MinSurvivorRatio=8"), collector("", 256, 2));
+        assertEquals(List.of("-XX:+UseSerialGC", "-Xmn9m"), collector("", 256, 2));
         for (String custom : List.of(
                 "-Xmn1g",
                 "-XX:NewRatio=1",
