@@ -34,7 +34,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.LoggerFactory;
@@ -45,7 +44,6 @@ import org.slf4j.LoggerFactory;
  * gives the replica a full resync. {@code -Dcairn.heap.seconds=N} sets the duration, and
  * {@code -Dcairn.heap.megabytes=N} the budget.
  */
-@Tag("full")
 final class AllConsumersIT {
     private static final long BUDGET_MB = Long.getLong("cairn.heap.megabytes", 256);
     private static final long SECONDS = Long.getLong("cairn.heap.seconds", Tier.choose(6, 120));
@@ -133,9 +131,8 @@ final class AllConsumersIT {
                         "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file", "/dev/null"),
                         "-Xmx" + heapMb + "m",
                         "-Xmn" + heapMb / 4 + "m",
-                        "-XX:MinSurvivorRatio=8",
                         "-XX:MaxDirectMemorySize=" + MemoryBudget.directLimit(BUDGET_MB << 20),
-                        "-XX:+UseParallelGC",
+                        "-XX:+UseSerialGC",
                         "-XX:-UseGCOverheadLimit",
                         "-XX:+ExitOnOutOfMemoryError");
         Node node = testbed.add(
