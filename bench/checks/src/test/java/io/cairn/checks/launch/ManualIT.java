@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
@@ -211,6 +212,7 @@ class ManualIT {
 
     /** A member leaves its group and follows an empty primary, and its former data is opened. */
     @Test
+    @Tag("full")
     void replication() throws IOException {
         try (RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
                 RunningServer empty = RunningServer.start();
@@ -316,6 +318,7 @@ class ManualIT {
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES) // the page takes five minutes on a slow machine
+    @Tag("full")
     void backup() throws IOException {
         examples.before("cairn backup list", () -> awaitBaseBackup("redis-cli"));
         examples.before("cairn backup flush -p", () -> {
