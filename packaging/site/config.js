@@ -39,6 +39,12 @@ function configureMarkdown(markdown) {
     `<code v-pre>${markdown.utils.escapeHtml(tokens[i].content)}</code>`;
 }
 
+// A name such as wal-retention-bytes is one term in a query. In a field of the index, its parts are terms too.
+function tokenize(text, field) {
+  const names = text.match(/\w+(-\w+)*/g) ?? [];
+  return field ? names.flatMap(name => [...new Set([name, ...name.split(/[-_]/)])]) : names;
+}
+
 // The manual has wide tables and long command lines, and its charts need a light background.
 const STYLE = `
   html:root { --vp-layout-max-width: 100vw; }
@@ -61,8 +67,10 @@ export default {
     outline: [2, 3],
     search: {
       provider: "local",
-      // The name of a directive or an INFO field consists of several words, and all of them must match.
-      options: { detailedView: true, miniSearch: { searchOptions: { combineWith: "AND", fuzzy: false } } }
+      options: {
+        detailedView: true,
+        miniSearch: { options: { tokenize }, searchOptions: { combineWith: "AND", fuzzy: false } }
+      }
     }
   }
 };

@@ -117,7 +117,8 @@ class SiteIT {
         try (exchange) {
             Path file = file(exchange.getRequestURI());
             String extension = file.toString().replaceFirst(".*\\.", "");
-            exchange.getResponseHeaders().set("Content-Security-Policy", "default-src 'self' 'unsafe-inline' data:");
+            exchange.getResponseHeaders()
+                    .set("Content-Security-Policy", "default-src 'self' 'unsafe-inline' 'unsafe-eval' data:");
             exchange.getResponseHeaders()
                     .set("Content-Type", CONTENT_TYPES.getOrDefault(extension, "application/octet-stream"));
             exchange.sendResponseHeaders(200, 0);
