@@ -40,6 +40,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +75,9 @@ class FormerVersionIT {
 
     /** Was killed as a replica of Redis, just after the same write to {@code dialect}. A promotion would have flushed it. */
     private static final String REPLICA = "1.2.0-replica-killed";
+
+    /** Was written by {@code packaging/sample}. */
+    private static final String RELEASE_13 = "1.3.0-group-killed";
 
     private static final String COMMANDS = """
             SET text value
@@ -153,7 +157,7 @@ class FormerVersionIT {
                 assertEquals(expected, saved(client, data), "start " + start);
                 if (name.contains("cluster")) {
                     awaitText("cluster_state:ok", () -> client.text("CLUSTER", "INFO"));
-                } else if (name.equals(GROUP)) {
+                } else if (name.contains("group")) {
                     awaitInfo(client, "group_state:ok");
                 }
                 assertEquals("another", client.text("FCALL", "north", "1", "text"));
@@ -170,7 +174,7 @@ class FormerVersionIT {
             return RunningServer.clusterNode(options);
         }
         List<String> all = new ArrayList<>(List.of(options));
-        if (name.equals(GROUP)) {
+        if (name.contains("group")) {
             all.addAll(List.of("--group-enabled", "yes", "--min-replicas-to-ack", "0"));
             all.addAll(List.of("--cluster-port", Integer.toString(FreePort.find())));
         }
@@ -262,6 +266,39 @@ class FormerVersionIT {
             assertEquals("[[21]]", client.text("JSON.GET", "dialect"));
             assertEquals(digest(directory.resolve("expected.rdb")), saved(client, data));
             assertSearchResults(client);
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void opensTheDirectoryAndTheArchiveOfRelease13() throws IOException {
+        unpack("former/" + RELEASE_13 + ".zip", directory);
+        DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
+        Path data = directory.resolve("data");
+        requireHealthy(data);
+        try (RunningServer server = start(
+                        RELEASE_13,
+                        "--dir",
+                        data.toString(),
+                        "--group-share-settings",
+                        "yes",
+                        "--search-timeout",
+                        "0");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(expected, saved(client, data));
+            assertEquals("sample:1 sample:2", search(client, "samples", "lake"));
+            assertEquals(
+                    "77",
+                    Endpoint.format(
+                            client.list("CONFIG", "GET", "slowlog-max-len").get(1)));
+            assertEquals("OK", client.text("ACL", "DRYRUN", "reader", "GET", "text"));
+        }
+        Path restored = directory.resolve("restored");
+        CommandRun.of("backup", "restore", directory.resolve("archive"), restored)
+                .exited(0);
+        try (RunningServer server = RunningServer.start("--dir", restored.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(expected, saved(client, restored));
         }
     }
 
