@@ -50,7 +50,8 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        return of(configured, MachineMemory.read(), HeapLimit.heapBytes());
+        MemoryBudget budget = of(configured, MachineMemory.read(), HeapLimit.heapBytes());
+        return budget.withPoolOfAtMost(budget.poolBytes - HeapLimit.HEADROOM_BYTES);
     }
 
     /**
@@ -75,7 +76,16 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return availableBytes / 4 * 3;
     }
 
-    /** The heap that a JVM with this budget is started with. */
+    /**
+     * What a JVM with this budget gets beyond its {@link #heapLimit}, at the expense of the pool. Idle connections, open
+     * indexes and work that must proceed take about 10 MB without a reservation, which a small heap cannot spare when
+     * all its consumers are active. A larger heap limit would not help, because their limits grow with it.
+     */
+    public static long heapHeadroom(long budgetBytes) {
+        return heapLimit(budgetBytes) < 64 * MIB ? 12 * MIB : 0;
+    }
+
+    /** The heap that a JVM with this budget is started with, apart from its headroom. */
     public static long heapLimit(long budgetBytes) {
         return (Math.max(MIN_BYTES, budgetBytes) - PROCESS_BYTES) / 100 * HEAP_PERCENT;
     }

@@ -2,6 +2,7 @@ package io.cairn.server.launch;
 
 import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.File;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +93,14 @@ record JvmOptions(int java, CustomOptions custom) {
     /** The limits of the heap and of direct memory for a budget. */
     List<String> limits(long budgetBytes) {
         String direct = "-XX:MaxDirectMemorySize=" + (MemoryBudget.directLimit(budgetBytes) >> 20) + "m";
-        return custom.limitsHeap() ? List.of(direct) : List.of(maxHeap(MemoryBudget.heapLimit(budgetBytes)), direct);
+        if (custom.limitsHeap()) {
+            return List.of(direct);
+        }
+        long headroom = custom.initialHeapBytes() == 0 ? MemoryBudget.heapHeadroom(budgetBytes) : 0;
+        String heap = maxHeap(MemoryBudget.heapLimit(budgetBytes) + headroom);
+        return headroom == 0
+                ? List.of(heap, direct)
+                : List.of(heap, direct, "-D" + HeapLimit.HEADROOM_PROPERTY + "=" + headroom);
     }
 
     /**

@@ -97,6 +97,13 @@ class LaunchToolTest {
         assertOptions(script("", "server", "--memory-budget", "9000gb"), "-Dcairn.budget.mb=4096");
     }
 
+    @Test
+    void addsHeadroomOnlyToASmallHeapThatItSizesItself() throws Exception {
+        assertOptions(script("", "server", "--memory-budget", "256mb"), "-Xmx50m", "-Dcairn.heap.headroom=" + 12 * MIB);
+        assertFalse(script("", "server", "--memory-budget", "384mb").contains("headroom"));
+        assertFalse(script("-Xmx40m", "server", "--memory-budget", "256mb").contains("headroom"));
+    }
+
     private static List<String> collector(String javaOptions, long budgetMb, int cpus) {
         return new JvmOptions(17, new CustomOptions(Map.of("CAIRN_JAVA_OPTS", javaOptions)))
                 .collector(budgetMb * MIB, cpus, true);

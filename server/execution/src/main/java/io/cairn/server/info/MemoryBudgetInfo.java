@@ -1,6 +1,7 @@
 package io.cairn.server.info;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
@@ -42,7 +43,7 @@ public final class MemoryBudgetInfo {
         share(
                 fields,
                 "heap",
-                budget.heapBytes(),
+                budget.heapBytes() + HeapLimit.HEADROOM_BYTES,
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();

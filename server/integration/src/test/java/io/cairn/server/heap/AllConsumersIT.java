@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.Main;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
@@ -122,6 +123,7 @@ final class AllConsumersIT {
     /** The options are those that the launcher derives from a budget of 256 MB. */
     private Node smallNode() throws IOException {
         long heapMb = MemoryBudget.heapLimit(BUDGET_MB << 20) >> 20;
+        long headroom = MemoryBudget.heapHeadroom(BUDGET_MB << 20);
         Program program = new Program(
                         Program.Kind.CAIRN,
                         List.of("-cp", String.join(File.pathSeparator, CLASS_PATH), Main.class.getName()),
@@ -129,7 +131,8 @@ final class AllConsumersIT {
                 .withOptions(
                         "-Djava.library.path=" + System.getProperty("java.library.path"),
                         "-Djdk.net.hosts.file=" + System.getProperty("jdk.net.hosts.file", "/dev/null"),
-                        "-Xmx" + heapMb + "m",
+                        "-Xmx" + (heapMb + (headroom >> 20)) + "m",
+                        "-D" + HeapLimit.HEADROOM_PROPERTY + "=" + headroom,
                         "-Xmn" + heapMb / 4 + "m",
                         "-XX:MaxDirectMemorySize=" + MemoryBudget.directLimit(BUDGET_MB << 20),
                         "-XX:+UseSerialGC",

@@ -139,8 +139,14 @@ public enum HeapLimit {
 
     private static final long SERVER_BYTES = 16 << 20;
 
+    /** The system property in which the launcher passes {@link #HEADROOM_BYTES}. */
+    public static final String HEADROOM_PROPERTY = "cairn.heap.headroom";
+
+    /** The part of the JVM's heap that no limit counts on. */
+    public static final long HEADROOM_BYTES = Long.getLong(HEADROOM_PROPERTY, 0);
+
     /** It is read once, because the JVM's figure varies with the sizes of the survivor spaces. */
-    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
+    private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory() - HEADROOM_BYTES;
 
     private final Kind kind;
 
