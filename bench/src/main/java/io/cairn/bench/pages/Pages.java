@@ -29,7 +29,9 @@ public final class Pages {
         pages.put("conf/cairn.conf", ConfigurationPage.of(Directives.ALL));
         List<Command> commands = commands();
         pages.put("docs/use/commands.md", with("docs/use/commands.md", CommandPage.list(commands)));
-        pages.put("docs/reference/logged-commands.md", with("docs/reference/logged-commands.md", LoggedForms.table(commands)));
+        pages.put(
+                "docs/reference/logged-commands.md",
+                with("docs/reference/logged-commands.md", LoggedForms.table(commands)));
         pages.put("docs/reference/info.md", with("docs/reference/info.md", metrics()));
         return pages;
     }

@@ -173,7 +173,8 @@ class ChunkDownloadTest {
                 new Network(),
                 onSnapshot::add,
                 () -> ReplicationSettings.defaults(1),
-                () -> 0, new StreamMessages());
+                () -> 0,
+                new StreamMessages());
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
         link = new ReplicaLink(
                 "primary",
