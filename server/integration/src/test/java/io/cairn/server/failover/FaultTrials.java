@@ -107,7 +107,7 @@ final class FaultTrials implements AutoCloseable {
     static Program program() {
         String jar = System.getProperty("cairn.faults.jar", "");
         Program program = jar.isEmpty() ? Program.CAIRN : Program.jar(Path.of(jar));
-        return HAS_HEAVY_WORK ? program.withOptions(HeavyWork.HEAP) : program;
+        return HAS_HEAVY_WORK ? HeavyWork.withHeap(program) : program;
     }
 
     /** Requires that writes resume during each fault, and that none that was acknowledged is lost. */

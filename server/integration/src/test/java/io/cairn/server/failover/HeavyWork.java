@@ -1,5 +1,6 @@
 package io.cairn.server.failover;
 
+import io.cairn.testing.nodes.Program;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -15,9 +16,6 @@ enum HeavyWork {
     LARGE_VALUES,
     /** A command that computes on its event loop. */
     COMPUTATION;
-
-    /** The heap that a node needs. */
-    static final String HEAP = "-Xmx3g";
 
     private static final int MEMBERS = Integer.getInteger("cairn.faults.members", 2_000_000);
     private static final int VALUES = 32;
@@ -37,6 +35,14 @@ enum HeavyWork {
                 redis.call('ZADD', KEYS[1], unpack(scored))
             end
             return 1""";
+
+    /**
+     * Gives a program the heap that this work needs, divided as the launcher does it. By default, the heap would grow by
+     * full collections, and one young collection would copy a whole write batch, which can outlast the node timeout.
+     */
+    static Program withHeap(Program program) {
+        return program.withOptions("-Xms3g", "-Xmx3g", "-Xmn32m", "-XX:MetaspaceSize=64m");
+    }
 
     /** Returns the commands. The last one deletes the keys, whose names begin with the given one. */
     List<List<Object>> commands(String key, Random random) {
