@@ -172,7 +172,7 @@ public enum HeapLimit {
         return new Size(true, numerator, denominator, Long.MAX_VALUE);
     }
 
-    /** Returns the size of the heap, for reports and for settings that refer to it. A limit needs a constant here. */
+    /** Returns the size of the heap without its headroom, for reports and settings. A limit needs a constant here. */
     public static long heapBytes() {
         return HEAP_BYTES;
     }
