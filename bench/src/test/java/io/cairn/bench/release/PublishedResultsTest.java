@@ -1,0 +1,50 @@
+package io.cairn.bench.release;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.bench.process.Scratch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Checks the committed pages and charts against the committed data file. */
+class PublishedResultsTest {
+    private static final Path ROOT = Scratch.root();
+
+    private ReportData data;
+
+    @BeforeEach
+    void readDataFile() throws IOException {
+        data = ReportData.read(ROOT.resolve(ReportPages.DATA_FILE));
+        assertFalse(data.steps().isEmpty(), "there are no results: run bin/cairn-bench report");
+    }
+
+    @Test
+    void pagesAndChartsMatchTheDataFile() throws IOException {
+        for (Map.Entry<String, String> file : ReportPages.all(ROOT, data).entrySet()) {
+            assertEquals(
+                    file.getValue(),
+                    Files.readString(ROOT.resolve(file.getKey())),
+                    file.getKey() + " is out of date: run bin/cairn-bench report --render");
+        }
+    }
+
+    @Test
+    void everyTableIsPublished() throws IOException {
+        String pages = String.join("", ReportPages.all(ROOT, data).values());
+        new ReportContent(data).sections().forEach((name, text) -> assertTrue(pages.contains(text), name));
+    }
+
+    /** The labels state the sizes of the steps, so they would be wrong for the results of a trial. */
+    @Test
+    void resultsWereMeasuredWithTheOptionsOfTheirSteps() {
+        Map<String, String> commands = Step.ALL.stream().collect(Collectors.toMap(Step::name, Step::command));
+        data.steps().forEach((name, result) -> assertEquals(commands.get(name), result.command(), name));
+    }
+}
