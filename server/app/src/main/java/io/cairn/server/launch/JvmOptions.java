@@ -53,7 +53,11 @@ record JvmOptions(int java, CustomOptions custom) {
                 // Less inlining halves the JIT compilation time, and thus the warm-up. It changes peak throughput by
                 // up to 10 percent in either direction.
                 "-XX:InlineSmallCode=500",
-                "-XX:FreqInlineSize=100"));
+                "-XX:FreqInlineSize=100",
+                // Lucene passes values of the Vector API to this method. Unless it is inlined, they are allocated on
+                // the heap, and a distance takes up to a hundred times as long.
+                "-XX:CompileCommand=quiet",
+                "-XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma"));
         if (java == 21) {
             // Lucene calls madvise, and only later versions take this permission from the jar's manifest.
             options.add("--enable-native-access=ALL-UNNAMED");
