@@ -123,17 +123,15 @@ class SlotMovesIT {
         }
     }
 
-    /** Slows down the deletion of former slots, whose batches must still end. */
+    /** Slows down the deletion of former slots. A handshake waits for the current batch, so each pauses only once. */
     private static final class SlowDeletion implements StepObserver {
         @Override
-        public void at(Step step) {}
-
-        @Override
-        public void mayBeOvertaken() {
-            if (StackWalker.getInstance()
-                    .walk(frames ->
-                            frames.anyMatch(frame -> frame.getClassName().equals(KeyDeletion.class.getName())))) {
-                LockSupport.parkNanos(1_000_000);
+        public void at(Step step) {
+            if (step == Step.BEFORE_PUBLISH
+                    && StackWalker.getInstance()
+                            .walk(frames -> frames.anyMatch(
+                                    frame -> frame.getClassName().equals(KeyDeletion.class.getName())))) {
+                LockSupport.parkNanos(500_000_000);
             }
         }
     }
