@@ -5,9 +5,12 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * cost is exponential in the number of concurrent clients, but linear in the length of the history.
  *
  * <p>Operations without a reply stay in progress forever. They need not take effect, so of two states that differ only
- * in how many of those they have used, the search keeps the one that has used fewer.
+ * in how many of those they have used, the search keeps the one that has used fewer. Of several that no reply can
+ * tell apart, it tries only the first unused one.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -28,6 +32,13 @@ final class Linearizability {
 
     /** @param used the operations without a reply that have taken effect, by index */
     private record State(Position position, BitSet used) {}
+
+    /** What replies can reveal of an operation. The value is left out if no operation reads or expects it. */
+    private record Effect(
+            Request.Kind kind,
+            @Nullable String expected,
+            boolean isObserved,
+            @Nullable String value) {}
 
     /** A set of states in which none has used a superset of another's operations at the same position. */
     private static final class States {
@@ -58,11 +69,16 @@ final class Linearizability {
 
     private final List<Operation> operations; // in the order in which they were sent
     private final List<Integer> inProgress = new ArrayList<>();
+    private final Set<@Nullable String> observed = new HashSet<>();
 
     private Linearizability(List<Operation> operations) {
         this.operations = operations.stream()
                 .sorted(Comparator.comparingLong(Operation::sent))
                 .toList();
+        for (Operation operation : operations) {
+            observed.add(operation.seen());
+            observed.add(operation.request().expected());
+        }
     }
 
     /** Returns the first operation whose reply no order explains, or null if the operations are linearizable. */
@@ -100,15 +116,22 @@ final class Linearizability {
         States visited = new States();
         Queue<State> queue = new ArrayDeque<>(before);
         for (State state = queue.poll(); state != null; state = queue.poll()) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new CancellationException("the search was interrupted");
+            }
             String value = state.position().value();
             BitSet early = state.position().early();
             if (early.get(answered)) {
                 after.add(new State(new Position(value, flipped(early, answered)), state.used()));
             } else if (visited.add(state)) {
+                Set<Effect> tried = new HashSet<>();
                 for (int index : inProgress) {
                     Operation operation = operations.get(index);
-                    if (!early.get(index) && !state.used().get(index) && operation.isPossibleAt(value)) {
-                        boolean isAnswered = operation.isAnswered();
+                    boolean isAnswered = operation.isAnswered();
+                    if (!early.get(index)
+                            && !state.used().get(index)
+                            && operation.isPossibleAt(value)
+                            && (isAnswered || tried.add(effect(operation.request())))) {
                         queue.add(new State(
                                 new Position(operation.applyTo(value), isAnswered ? flipped(early, index) : early),
                                 isAnswered ? state.used() : flipped(state.used(), index)));
@@ -117,6 +140,11 @@ final class Linearizability {
             }
         }
         return after.all();
+    }
+
+    private Effect effect(Request request) {
+        boolean isObserved = observed.contains(request.value());
+        return new Effect(request.kind(), request.expected(), isObserved, isObserved ? request.value() : null);
     }
 
     private static BitSet flipped(BitSet bits, int index) {

@@ -10,6 +10,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,6 +142,16 @@ final class LinearizabilityTest {
             }
         }
         return left.stream().noneMatch(Operation::isAnswered);
+    }
+
+    /** Any unused write explains a failure. A search of all such choices would not end. */
+    @Test
+    void countsTheUnknownWritesThatExplainFailedComparisons() {
+        String unknown =
+                IntStream.range(0, 40).mapToObj(i -> "b set unknown" + i).collect(Collectors.joining("; "));
+        String failure = "; a set 1 ok; a cas 1 2 no";
+        assertEquals(List.of(), parse(unknown + failure.repeat(40)).violations());
+        assertEquals(1, parse(unknown + failure.repeat(41)).violations().size());
     }
 
     @Test
