@@ -40,7 +40,6 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -270,7 +269,6 @@ class FormerVersionIT {
     }
 
     @Test
-    @Tag("full")
     void opensTheDirectoryAndTheArchiveOfRelease13() throws IOException {
         unpack("former/" + RELEASE_13 + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
