@@ -49,6 +49,7 @@ public final class ReplicaLink {
     private final FullResync fullResync;
     private final Negotiation negotiation;
     private long connectAtMillis;
+    private boolean isStarted; // Ticks can precede the start, which would then open a second connection.
 
     /**
      * Creates a link without starting it.
@@ -208,7 +209,10 @@ public final class ReplicaLink {
     /** Starts connecting. May be called from any thread. */
     public void start() {
         engine.applier().listen(new Applied());
-        connector.execute(this::connect);
+        connector.execute(() -> {
+            isStarted = true;
+            connect();
+        });
     }
 
     /**
@@ -222,7 +226,7 @@ public final class ReplicaLink {
 
     /** Runs periodic work: reconnects, timeouts and acknowledgements. Called on the link thread. */
     public void tick() {
-        if (link.isStopped()) {
+        if (!isStarted || link.isStopped()) {
             return;
         }
         long now = clock.monotonicMillis();

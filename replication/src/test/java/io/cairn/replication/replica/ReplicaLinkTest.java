@@ -185,6 +185,18 @@ class ReplicaLinkTest {
         assertEquals(LinkState.CONNECTED, link.state());
     }
 
+    /** The link thread can see a new link before the thread that has created it starts it. */
+    @Test
+    void aTickBeforeTheStartOpensNoConnection() {
+        link.tick();
+        link.start();
+        link.tick();
+        assertEquals(LinkState.CONNECT, link.state());
+        run();
+        assertEquals(LinkState.HANDSHAKE, link.state());
+        assertEquals("*1\r\n$4\r\nPING\r\n", sent.toString());
+    }
+
     @Test
     void incompleteSnapshotIsDiscarded() throws IOException {
         write();
