@@ -48,11 +48,9 @@ record ReportContent(ReportData data) {
         sections.put("throughput", throughput());
         sections.put("latency", latency());
         sections.put("small keys", besideKvrocks("command", smallKeys()));
-        sections.put("zipf", besideKvrocks("Zipf distribution", kinds("", KINDS, ZIPF)));
-        sections.put("uniform", besideKvrocks("uniform distribution", kinds("", KINDS, UNIFORM)));
-        sections.put(
-                "slow disk",
-                besideKvrocks("1 ms per read", kinds("slow-", List.of("sessions", "hashes", "streams"), UNIFORM)));
+        sections.put("zipf", besideKvrocks("Zipf distribution", kinds("", ZIPF)));
+        sections.put("uniform", besideKvrocks("uniform distribution", kinds("", UNIFORM)));
+        sections.put("slow disk", besideKvrocks("1 ms per read", kinds("slow-", UNIFORM)));
         sections.put("restart", restart());
         sections.put("resyncs", resyncs());
         sections.put("group writes", groupWrites());
@@ -69,16 +67,12 @@ record ReportContent(ReportData data) {
         BarChart chart = new BarChart(List.of("Cairn", "Kvrocks"));
         int top = chart.legend();
         chart.panel(
-                0,
-                top,
-                "Requests per second, Zipf distribution of keys",
-                bars(kinds("", KINDS, ZIPF), servers, RATE),
-                true);
+                0, top, "Requests per second, Zipf distribution of keys", bars(kinds("", ZIPF), servers, RATE), true);
         return chart.document(chart.panel(
                 1,
                 top,
                 "Requests per second, uniform distribution of keys",
-                bars(kinds("", KINDS, UNIFORM), servers, RATE),
+                bars(kinds("", UNIFORM), servers, RATE),
                 true));
     }
 
@@ -120,8 +114,8 @@ record ReportContent(ReportData data) {
                 data.workload("SET of existing keys", "small-keys", "SET existing"));
     }
 
-    private List<Workload> kinds(String stepPrefix, List<String> kinds, String workload) {
-        return kinds.stream()
+    private List<Workload> kinds(String stepPrefix, String workload) {
+        return KINDS.stream()
                 .map(kind -> data.workload(label(kind), stepPrefix + kind, workload))
                 .toList();
     }

@@ -44,7 +44,12 @@ record Step(String name, String command, boolean keepsDatasets) {
             applications("", "json", MIXES),
             applications("slow-", "sessions", SLOW_DISK),
             applications("slow-", "hashes", SLOW_DISK),
+            applications("slow-", "large-hashes", SLOW_DISK),
+            applications("slow-", "lists", SLOW_DISK),
+            applications("slow-", "sets", SLOW_DISK),
+            applications("slow-", "sorted-sets", SLOW_DISK),
             applications("slow-", "streams", SLOW_DISK),
+            applications("slow-", "json", SLOW_DISK),
             new Step(
                     "index-costs",
                     "search --servers cairn --parts isolation,expire,recovery --expiring-keys 10000"
