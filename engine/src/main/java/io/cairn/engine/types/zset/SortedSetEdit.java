@@ -181,6 +181,14 @@ public final class SortedSetEdit {
         return true;
     }
 
+    /** Removes distinct members that a cursor over this set has returned, without looking up their scores again. */
+    public void removeAll(List<Scored> members) {
+        if (packed == null) {
+            cache().front = null;
+        }
+        members.forEach(this::take);
+    }
+
     /**
      * Removes some, but not all, members from one end of a set that this edit has not yet changed. No lookups are
      * needed, because the members' positions and the new end member are known.

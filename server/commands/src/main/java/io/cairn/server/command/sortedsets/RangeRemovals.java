@@ -5,6 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;
 import io.cairn.server.command.Call;
@@ -44,10 +45,10 @@ final class RangeRemovals {
         if (row == null) {
             return Reply.ZERO;
         }
-        List<byte[]> members = new ArrayList<>();
+        List<Scored> members = new ArrayList<>();
         try (ScoredCursor cursor = range.open(call.batch(), row, 0)) {
             while (cursor.next()) {
-                members.add(cursor.current().member());
+                members.add(cursor.current());
             }
         }
         if (members.isEmpty()) {
@@ -55,7 +56,7 @@ final class RangeRemovals {
         }
         boolean certain = range.isCertain(call.batch(), row);
         SortedSetEdit edit = new SortedSetEdit(call.batch(), call.db(), call.arg(1), row);
-        members.forEach(edit::remove);
+        edit.removeAll(members);
         edit.finish();
         call.notifyTaken(Event.SORTED_SET, event, call.arg(1));
         if (!certain) {

@@ -27,10 +27,12 @@ public final class SortedSetEffects {
 
     private SortedSetEffects() {}
 
-    static void removed(Call call, byte[] key, List<byte[]> members) {
+    static void removed(Call call, byte[] key, List<Scored> members) {
         for (int from = 0; from < members.size(); from += MEMBERS_PER_EFFECT) {
             List<byte[]> effect = new ArrayList<>(List.of(ZREM, key));
-            effect.addAll(members.subList(from, Math.min(from + MEMBERS_PER_EFFECT, members.size())));
+            for (Scored member : members.subList(from, Math.min(from + MEMBERS_PER_EFFECT, members.size()))) {
+                effect.add(member.member());
+            }
             call.propagate(effect.toArray(byte[][]::new));
         }
     }
