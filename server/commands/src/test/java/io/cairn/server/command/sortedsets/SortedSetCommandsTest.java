@@ -43,6 +43,19 @@ class SortedSetCommandsTest extends CommandScript {
         assertEquals(0L, call("EXISTS nothing"));
     }
 
+    /** The pops of one batch share the members that they have read ahead. */
+    @Test
+    void popsNoMemberOfARemovedRange() {
+        for (int i = 0; i < 1_000; i++) {
+            call("ZADD z " + i + " m" + i);
+        }
+        for (int i = 0; i < 600; i += 3) {
+            assertEquals(List.of("$m" + i, "$" + i), call("ZPOPMIN z"));
+            assertEquals(2L, call("ZREMRANGEBYRANK z 0 1"));
+        }
+        assertEquals(400L, call("ZCARD z"));
+    }
+
     @Test
     void increments() {
         assertEquals("$1.5", call("ZINCRBY z 1.5 a"));
