@@ -167,7 +167,7 @@ public final class Engine implements Closeable {
         LostWrites.deleteUnfinished(data.cutOffWrites(), identity(), offset());
         Applier.Stop stop = opening.stop();
         if (stop != null) {
-            applier.stop(stop.command(), stop.reason());
+            applier.stop(stop.command(), stop.reason(), stop.preventsPromotion());
         }
     }
 

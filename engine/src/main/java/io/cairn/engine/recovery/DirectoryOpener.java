@@ -142,7 +142,7 @@ public final class DirectoryOpener {
                                 + e.getMessage() + "; use the version of Cairn that wrote it",
                         e);
             }
-            stop = new Applier.Stop(e.position(), e.command(), String.valueOf(e.getMessage()));
+            stop = new Applier.Stop(e.position(), e.command(), String.valueOf(e.getMessage()), e.isTooLarge());
         } catch (ProtocolException e) {
             throw new IOException("WAL position " + keyspace.state().offset() + ": " + e.getMessage(), e);
         }

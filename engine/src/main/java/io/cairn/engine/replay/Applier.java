@@ -41,8 +41,9 @@ public final class Applier {
      * @param offset the applied offset; the atomic unit that follows it cannot be executed
      * @param command the command that failed, or an empty string if the failure is not due to a command
      * @param reason the error reply or the exception text
+     * @param preventsPromotion whether the rest of the WAL may hold valid writes, which a promotion must not truncate
      */
-    public record Stop(long offset, String command, String reason) {}
+    public record Stop(long offset, String command, String reason, boolean preventsPromotion) {}
 
     /** Receives the applier's events on the thread that applies the stream. */
     public interface Listener {
@@ -159,12 +160,12 @@ public final class Applier {
     }
 
     /** Stops at the applied offset because the next command in the stream cannot be executed. */
-    public void stop(String command, String reason) {
-        stop(context.keyspace(), command, reason);
+    public void stop(String command, String reason, boolean preventsPromotion) {
+        stop(context.keyspace(), command, reason, preventsPromotion);
     }
 
-    private void stop(Keyspace at, String command, String reason) {
-        Stop found = new Stop(at.state().offset(), command, reason);
+    private void stop(Keyspace at, String command, String reason, boolean preventsPromotion) {
+        Stop found = new Stop(at.state().offset(), command, reason, preventsPromotion);
         synchronized (progress) {
             if (context.keyspace() != at) {
                 return; // the failure does not concern the replacement keyspace
@@ -174,12 +175,12 @@ public final class Applier {
         }
         LOG.error(
                 "cannot apply the replication stream; replication is stopped and reads continue: id={} offset={} command={}"
-                        + " reason=\"{}\"; REPLICAOF host port starts a full resync, REPLICAOF NO ONE promotes this node"
-                        + " with the data applied so far, and a restart retries",
+                        + " reason=\"{}\"; REPLICAOF host port starts a full resync, {}and a restart retries",
                 at.state().identity().id(),
                 found.offset(),
                 found.command(),
-                found.reason());
+                found.reason(),
+                preventsPromotion ? "" : "REPLICAOF NO ONE promotes this node with the data applied so far, ");
         listener.stopped(found);
     }
 
@@ -221,7 +222,7 @@ public final class Applier {
         } catch (UnitFailedException e) {
             closeReplay();
             LOG.debug("failed to apply a replicated command or transaction", e);
-            stop(keyspace, e.command(), String.valueOf(e.getMessage()));
+            stop(keyspace, e.command(), String.valueOf(e.getMessage()), e.isTooLarge());
         } catch (OutOfMemoryError e) {
             closeReplay();
             LOG.warn(
@@ -229,7 +230,7 @@ public final class Applier {
                     keyspace.state().offset(),
                     e);
             if (++memoryFailures == MAX_MEMORY_FAILURES) {
-                stop(keyspace, "", e.toString());
+                stop(keyspace, "", e.toString(), false);
             }
         } catch (StoreFullException e) {
             closeReplay();
@@ -243,7 +244,7 @@ public final class Applier {
                 logDiskError(e.toString());
             } else {
                 LOG.error("failed to apply the WAL", e);
-                stop(keyspace, "", e.toString());
+                stop(keyspace, "", e.toString(), e instanceof CorruptWalException);
             }
         }
         return false;

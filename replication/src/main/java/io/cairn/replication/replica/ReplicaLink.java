@@ -408,7 +408,7 @@ public final class ReplicaLink {
         } catch (ProtocolException e) {
             onProtocolError(e);
         } catch (UnitFailedException e) {
-            engine.applier().stop(e.command(), String.valueOf(e.getMessage()));
+            engine.applier().stop(e.command(), String.valueOf(e.getMessage()), false); // there is no WAL
         } catch (CorruptChunkException e) {
             LOG.warn("requesting a snapshot chunk again primary={} reason=\"{}\"", link.address(), e.getMessage());
             link.statistics.corruptChunk();
