@@ -1,12 +1,9 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
-import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * <p>A replica becomes <i>far behind</i> when it learns that it lacks more than {@link #FAR_BYTES} while its data is older
  * than {@link #FAR_MILLIS}, or of unknown age. Time alone never has that effect, so a replica whose primary has failed
  * stays a successor. It remains far behind until its data is younger than {@link #NEAR_MILLIS} or it is promoted, also
- * without a link, with another primary, and after a restart, for which the file {@code BEHIND} exists meanwhile.
+ * without a link, with another primary, and after a restart, for which the {@link BehindFile} exists meanwhile.
  * It has the primary's offset, without which the replicas of a restarted node would consider themselves current.
  *
  * <p>Only the link thread changes the state.
@@ -43,7 +40,6 @@ public final class CatchUp {
     static final long PROMPT_MILLIS = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(CatchUp.class);
-    private static final String FILE = "BEHIND";
     private static final int TARGETS_MAX = 4096;
     private static final long SAMPLE_MILLIS = 10_000;
     private static final long UNKNOWN = Long.MIN_VALUE;
@@ -53,7 +49,7 @@ public final class CatchUp {
     private record Sample(long millis, long bytesLeft) {}
 
     private final Engine engine;
-    private final Path file;
+    private final BehindFile file;
     private final Deque<Target> targets = new ArrayDeque<>(); // that have not been reached
     private boolean isFollowing;
     private boolean hasHeartbeats;
@@ -71,19 +67,14 @@ public final class CatchUp {
     /** Creates the state of a node that knows nothing about its primary yet. */
     public CatchUp(Engine engine) {
         this.engine = engine;
-        this.file = engine.options().directory().resolve(FILE);
+        this.file = new BehindFile(engine);
     }
 
     /** Reads whether the node was far behind when it stopped. Call it before the first link starts. */
     public void open() {
-        isFarBehind = Files.exists(file);
-        try {
-            if (isFarBehind && Files.size(file) == Long.BYTES) { // release 1.2 leaves it empty
-                primaryOffset = ByteBuffer.wrap(Files.readAllBytes(file)).getLong();
-            }
-        } catch (IOException e) {
-            LOG.warn("cannot read how far this replica is behind file={}", file, e);
-        }
+        OptionalLong recorded = file.read();
+        isFarBehind = recorded.isPresent();
+        primaryOffset = recorded.orElse(0);
     }
 
     /** Whether the replica has yet to receive so much that it must not be promoted automatically. */
@@ -248,6 +239,7 @@ public final class CatchUp {
             restartEstimate(now);
             farBehind(true);
         }
+        file.update(isFarBehind, primaryOffset, now);
     }
 
     private boolean isOlderThan(long millis, long now) {
@@ -269,20 +261,7 @@ public final class CatchUp {
                 on ? "now" : "no longer",
                 engine.offset(),
                 primaryOffset);
-        if (!engine.options().log()) {
-            return; // the node does not keep its offset across a restart
-        }
-        try {
-            if (on) {
-                Files.write(
-                        file,
-                        ByteBuffer.allocate(Long.BYTES).putLong(primaryOffset).array());
-            } else {
-                Files.deleteIfExists(file);
-            }
-        } catch (IOException e) {
-            LOG.warn("cannot record whether this replica is far behind file={}", file, e);
-        }
+        file.update(on, primaryOffset, now());
     }
 
     private long now() {
