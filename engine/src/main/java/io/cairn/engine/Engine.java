@@ -317,7 +317,12 @@ public final class Engine implements Closeable {
      * replicas that are further ahead need a full resync.
      */
     public void promote() {
-        history.promote();
+        promote(truncatesWal -> {});
+    }
+
+    /** Like {@link #promote()}, with a listener, which is also called if this node is a primary already. */
+    public void promote(PromotionListener listener) {
+        history.promote(listener);
     }
 
     /**

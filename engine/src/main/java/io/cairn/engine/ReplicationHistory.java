@@ -86,12 +86,14 @@ final class ReplicationHistory {
         });
     }
 
-    void promote() {
+    void promote(PromotionListener listener) {
         active.exclusively(() -> {
             if (!active.isReplica()) {
+                listener.accepted(false);
                 return;
             }
             boolean isFullyApplied = applyRest(context.keyspace());
+            listener.accepted(!isFullyApplied);
             WalIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
             if (isFullyApplied) {
                 context.keyspace().ids().replace(next, context.steps());

@@ -108,10 +108,20 @@ public final class Failover {
             attempt++;
         }
         if (state == State.IN_PROGRESS) {
-            replication.promote();
+            endAsPrimary(reason);
+        } else {
+            end(reason);
         }
-        end(reason);
         return true;
+    }
+
+    /** If the promotion is refused, this node stays a replica, and its clients must not be held forever. */
+    private void endAsPrimary(String reason) {
+        try {
+            replication.promote();
+        } finally {
+            end(reason);
+        }
     }
 
     private void end(String reason) {
@@ -189,10 +199,11 @@ public final class Failover {
                 }
                 attempt++;
             }
-            if (!tookOver) {
-                replication.promote();
+            if (tookOver) {
+                end(reason);
+            } else {
+                endAsPrimary(reason);
             }
-            end(reason);
         });
     }
 

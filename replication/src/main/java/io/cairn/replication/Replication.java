@@ -2,6 +2,8 @@ package io.cairn.replication;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Staging;
+import io.cairn.engine.replay.Applier;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.primary.ApplyThrottle;
 import io.cairn.replication.primary.ReplicaFeed;
@@ -22,6 +24,7 @@ import io.cairn.replication.replica.PromotionGuard;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.replication.replica.TakeOverListener;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
@@ -129,6 +132,14 @@ public final class Replication {
     /** Whether this replica must not be promoted, because it may lack committed writes. */
     public boolean mayLackCommittedWrites() {
         return voter.mayLackCommittedWrites(engine.context().committed().required(), !isLinkDown());
+    }
+
+    /** Why this replica refuses every promotion until it is restarted or resynchronized, or null if it does not. */
+    public @Nullable String promotionRefusal() {
+        Applier.Stop stop = engine.applier().stopped();
+        return stop != null && stop.preventsPromotion()
+                ? "the WAL cannot be applied to its end: " + stop.reason()
+                : null;
     }
 
     /** How far this replica is behind its primary. It has no meaning on a primary. */
@@ -352,6 +363,8 @@ public final class Replication {
     /**
      * Implements REPLICAOF NO ONE. Also called when a node starts as a primary. With {@code min-replicas-to-ack}, the
      * node accepts no writes until it has won an epoch.
+     *
+     * <p>If a promotion throws before the role has changed, the node goes on as the replica that it was.
      */
     public void promote() {
         promote(() -> {
@@ -378,8 +391,14 @@ public final class Replication {
     public void leaveGroup() {
         engine.context().exclusively(() -> {
             leader.stop();
-            stopLink();
-            voter.leaveGroup();
+            stopFetch();
+            interruptLink();
+            try {
+                voter.leaveGroup();
+            } catch (UncheckedIOException e) {
+                restoreLink();
+                throw e;
+            }
         });
     }
 
@@ -405,15 +424,26 @@ public final class Replication {
             if (fetch != null) {
                 return; // the node is a primary already
             }
-            if (isManaged.getAsBoolean()) {
-                promotion.clear();
-            } else if (link != null || leader.phase() == Leader.Phase.STOPPED) {
-                promotion.promoting();
+            boolean isManual = !isManaged.getAsBoolean();
+            try {
+                promoteEngine(() -> {
+                    if (isManual && (link != null || leader.phase() == Leader.Phase.STOPPED)) {
+                        promotion.promoting();
+                    }
+                    interruptLink();
+                });
+            } finally {
+                // The engine can also fail after it has changed its role, and the rest of the node must agree with it.
+                if (engine.isReplica()) {
+                    promotion.refused();
+                    restoreLink();
+                } else {
+                    promotion.promoted(isManual);
+                    stopLink();
+                    startLeader.run();
+                    primaryChanged.accept("", 0);
+                }
             }
-            stopLink();
-            promoteEngine();
-            startLeader.run();
-            primaryChanged.accept("", 0);
         });
     }
 
@@ -430,21 +460,25 @@ public final class Replication {
         }
     }
 
-    private void promoteEngine() {
-        context.connector().execute(catchUp::reset);
-        context.connector().execute(this::discardInterruptedResync);
-        if (!engine.isReplica()) {
-            return;
+    /** Runs {@code prepare} only once the engine has accepted the promotion. */
+    private void promoteEngine(Runnable prepare) {
+        boolean wasReplica = engine.isReplica();
+        try {
+            engine.promote(truncatesWal -> {
+                prepare.run();
+                if (truncatesWal) {
+                    voter.forgetProgress();
+                }
+            });
+        } finally {
+            if (!engine.isReplica()) {
+                context.connector().execute(catchUp::reset);
+                context.connector().execute(this::discardInterruptedResync);
+                if (wasReplica) {
+                    feeds.dropAll("this node became a primary");
+                }
+            }
         }
-        long end = engine.offset();
-        if (engine.applier().stopped() != null) {
-            voter.forgetProgress(); // the promotion truncates the WAL
-        }
-        engine.promote();
-        if (engine.offset() < end) {
-            voter.forgetProgress();
-        }
-        feeds.dropAll("this node became a primary");
     }
 
     private void beginFetch(Report donor, Address address) {
@@ -473,8 +507,20 @@ public final class Replication {
             if (fetch != ended) {
                 return;
             }
+            String refusal = promotionRefusal();
+            if (refusal != null) {
+                LOG.error("cannot lead with the fetched writes, becoming a replica reason=\"{}\"", refusal);
+                resume(ended.link().host(), ended.link().port());
+                return;
+            }
             long end = engine.offset();
-            promoteEngine();
+            try {
+                promoteEngine(() -> {});
+            } catch (StorageException | UncheckedIOException e) {
+                LOG.error("cannot lead with the fetched writes, retrying reason=\"{}\"", e.getMessage());
+                ended.endAgain();
+                return;
+            }
             fetch = null;
             leader.fetched(ended.donor(), engine.offset() < end ? null : ended.copied());
         });
@@ -482,29 +528,47 @@ public final class Replication {
 
     /**
      * Stops the link and waits until everything in the WAL is applied, so that {@link #promote} does not have to wait
-     * for that while it blocks all clients.
+     * for that while it blocks all clients. It leaves the link alone if there is nothing to wait for.
      */
     public void settle() {
+        if (engine.applier().stopped() == null && engine.applier().lagBytes() > 0) {
+            interruptLink();
+            engine.applier().awaitApplied();
+        }
+    }
+
+    /** Stops the link but keeps it, so that the node still reports its primary. */
+    private void interruptLink() {
         ReplicaLink current = link;
         if (current != null) {
             current.stop();
         }
-        engine.applier().awaitApplied();
     }
 
-    private void stopLink() {
-        isStandby = false;
+    /** Undoes {@link #interruptLink}. */
+    private void restoreLink() {
+        ReplicaLink former = link;
+        if (former != null && former.isStopped()) {
+            ReplicaLink next = new ReplicaLink(
+                    former.host(), former.port(), false, context, voter, catchUp, promotion, feeds::dropAll);
+            link = next;
+            next.startInPlaceOf(former);
+        }
+    }
+
+    private void stopFetch() {
         TailFetch fetching = fetch;
         fetch = null;
         if (fetching != null) {
             fetching.link().stop();
         }
-        ReplicaLink current = link;
-        link = null;
-        if (current != null) {
+    }
 
-            current.stop();
-        }
+    private void stopLink() {
+        isStandby = false;
+        stopFetch();
+        interruptLink();
+        link = null;
     }
 
     /** Whether this node has a primary, a replica, or anything that waits for replicas. */

@@ -15,12 +15,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class TailFetch {
     private static final int MAX_CONNECTS = 3;
+    private static final long RETRY_MILLIS = 1_000;
 
     private final Engine engine;
     private final String donor;
     private final ReplicaLink link;
     private final AtomicBoolean isOver = new AtomicBoolean();
     private volatile @Nullable Report copied;
+    private volatile long notBeforeMillis = Long.MIN_VALUE;
 
     TailFetch(Engine engine, String donor, ReplicaLink link) {
         this.engine = engine;
@@ -42,6 +44,12 @@ final class TailFetch {
         return copied;
     }
 
+    /** Makes {@link #tick} report the end once more after a delay, because the storage has failed to handle it. */
+    void endAgain() {
+        notBeforeMillis = engine.clock().monotonicMillis() + RETRY_MILLIS;
+        isOver.set(false);
+    }
+
     /** Runs the link's periodic work on its thread. Returns true once, when the transfer has succeeded or failed. */
     boolean tick() {
         link.tick();
@@ -53,6 +61,8 @@ final class TailFetch {
         boolean hasFailed = state == LinkState.STOPPED
                 || state == LinkState.NONE
                 || (state == LinkState.CONNECT && link.statistics().connects() >= MAX_CONNECTS);
-        return (copied != null || hasFailed) && isOver.compareAndSet(false, true);
+        return (copied != null || hasFailed)
+                && engine.clock().monotonicMillis() >= notBeforeMillis
+                && isOver.compareAndSet(false, true);
     }
 }

@@ -133,6 +133,10 @@ final class LinkQuorum {
         isHome = true;
     }
 
+    boolean isHome() {
+        return isHome;
+    }
+
     private String refusal(@Nullable QuorumHello reply) {
         if (reply != null && reply.role() == QuorumHello.Role.DUPLICATE) {
             return "another running node has this node's ID. Run CLUSTER RESET HARD on the copy";

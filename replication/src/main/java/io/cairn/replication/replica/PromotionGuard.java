@@ -45,6 +45,7 @@ public final class PromotionGuard {
     private final Path file;
     private final Set<String> primaries = new LinkedHashSet<>(); // guarded by this
     private volatile boolean isGuarded;
+    private boolean isPromoting; // guarded by this
 
     /** Creates the state of a node that is not guarded. */
     public PromotionGuard(Engine engine) {
@@ -67,12 +68,15 @@ public final class PromotionGuard {
         clear();
     }
 
-    /** Called before a manual promotion, which must not take place if this fails. */
+    /**
+     * Called before a manual promotion, which must not take place if this fails. Either {@link #promoted} or
+     * {@link #refused} follows.
+     */
     public synchronized void promoting() {
         if (primaries.isEmpty()) {
-            clear(); // the node has started without replicaof
             return;
         }
+        isPromoting = true;
         try {
             LocalFiles.replace(
                     file,
@@ -81,7 +85,23 @@ public final class PromotionGuard {
         } catch (IOException e) {
             throw new StorageException("cannot record the promotion in " + file + ": " + e.getMessage(), e);
         }
+    }
+
+    /** Called when the node has become a primary. Only a manual promotion of a former replica leaves a record. */
+    public synchronized void promoted(boolean isManual) {
+        isPromoting = false;
         isGuarded = false;
+        if (!isManual || primaries.isEmpty()) {
+            clear();
+        }
+    }
+
+    /** Called when a promotion has failed. A replica keeps a record only while it is guarded. */
+    public synchronized void refused() {
+        if (isPromoting && !isGuarded) {
+            clear();
+        }
+        isPromoting = false;
     }
 
     /** Deletes the record. A failure is only logged, because a record that remains discards nothing. */
@@ -104,9 +124,10 @@ public final class PromotionGuard {
 
     /** Called when a link has synchronized. It leaves the record of a concurrent promotion alone. */
     synchronized void followed() {
-        if (isGuarded) {
+        if (isGuarded && !isPromoting) {
             clear();
         }
+        isGuarded = false;
     }
 
     /** Whether this node may synchronize with a primary that has reported these IDs, if any, and this offset. */

@@ -96,6 +96,11 @@ public final class ReplicaLink {
         return !link.isStopped() && link.host.equals(toHost) && link.port == toPort;
     }
 
+    /** Whether {@link #stop} has been called. */
+    public boolean isStopped() {
+        return link.isStopped();
+    }
+
     /** The current state. */
     public LinkState state() {
         return link.state();
@@ -213,6 +218,19 @@ public final class ReplicaLink {
             isStarted = true;
             connect();
         });
+    }
+
+    /** Like {@link #start}, with the intent of a link to the same primary that has been stopped. */
+    public void startInPlaceOf(ReplicaLink former) {
+        connector.execute(() -> {
+            if (former.link.policy.needsFullResync()) {
+                link.policy.requireFullResync();
+            }
+            if (former.link.quorum.isHome()) {
+                link.quorum.resume();
+            }
+        });
+        start();
     }
 
     /**

@@ -16,9 +16,12 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.tls.Tls;
 import io.cairn.snapshot.rdb.RdbDialect;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelOption;
 import io.netty.util.AttributeKey;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
@@ -212,13 +215,27 @@ final class PrimaryCommands {
                         "promoting this replica at the request of its primary primary={} offset={}",
                         channel.remoteAddress(),
                         offset);
-                replication.promote();
+                try {
+                    replication.promote();
+                } catch (RuntimeException e) {
+                    refuseTakeOver(channel, e);
+                    return;
+                }
                 accepting.run();
             });
         } else {
             accepting.run();
         }
         return Reply.SILENT;
+    }
+
+    /** An error makes the former primary resume, so a node that has become a primary after all only disconnects. */
+    private void refuseTakeOver(Channel channel, RuntimeException cause) {
+        LOG.error("cannot take over from the primary primary={}", channel.remoteAddress(), cause);
+        String reason = String.valueOf(cause.getMessage()).replaceAll("\\s+", " ");
+        String reply = engine.isReplica() ? "-ERR This replica cannot be promoted: " + reason + "\r\n" : "";
+        channel.writeAndFlush(Unpooled.copiedBuffer(reply, StandardCharsets.UTF_8))
+                .addListener(ChannelFutureListener.CLOSE);
     }
 
     private void accept(Session session, ReplicaHello hello, @Nullable String id, long offset) {

@@ -34,7 +34,10 @@ final class QuorumInfo {
 
     /** The priority that a replica reports to Sentinel. One that is corrupt or cannot write is the last resort. */
     long priority(long configured) {
-        if (configured == 0 || replication.mayLackCommittedWrites() || replication.isTooFarBehindToLead()) {
+        if (configured == 0
+                || replication.mayLackCommittedWrites()
+                || replication.isTooFarBehindToLead()
+                || replication.promotionRefusal() != null) {
             return 0;
         }
         return replication.hasPoorStorage() ? Integer.MAX_VALUE : configured;

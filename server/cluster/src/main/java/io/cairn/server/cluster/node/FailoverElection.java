@@ -128,6 +128,10 @@ final class FailoverElection {
             end();
             return;
         }
+        if (ports.promotionRefusal() != null) {
+            end(); // Its candidacy would keep the other replicas from being elected.
+            return;
+        }
         if (isWon) {
             if (doMembersVote) {
                 former.votedMillis = ports.nowMillis(); // It supports no other candidate during a long promotion.

@@ -8,6 +8,7 @@ import io.cairn.server.cluster.bus.Standing;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The environment of the state machine: clock, network, storage and replication. No method blocks; slow operations
@@ -100,8 +101,15 @@ public interface NodePorts {
     /** Starts replicating from the given primary. Of several pending role changes, the last one wins. */
     void follow(String ip, int port);
 
-    /** Promotes the local replica to a primary, after applying everything that it has received. */
-    void promote(Promotion promotion, Runnable promoted);
+    /**
+     * Promotes the local replica to a primary, after applying everything that it has received. If that leads to a
+     * {@link #promotionRefusal}, the replica goes on as before and {@code refused} runs instead.
+     */
+    void promote(Promotion promotion, Runnable promoted, Runnable refused);
+
+    /** Returns why the local replica cannot be promoted, or null if no lasting obstacle is known. */
+    @Nullable
+    String promotionRefusal();
 
     /** Returns this node's state in synchronous replication. */
     Report report();

@@ -64,6 +64,11 @@ final class Operator {
         }
     }
 
+    private void requirePromotable() {
+        String refusal = ports.promotionRefusal();
+        require(refusal == null, "This replica cannot be promoted: " + refusal);
+    }
+
     void meet(String ip, int port, int busPort) {
         boolean isInProgress =
                 nodes.all().stream().anyMatch(node -> node.is(NodeFlag.HANDSHAKE) && node.isAt(ip, port, busPort));
@@ -115,6 +120,7 @@ final class Operator {
         KnownNode primary = myself.primary();
         require(myself.isReplica(), "You should send CLUSTER FAILOVER to a replica");
         require(primary != null, "I'm a replica but my master is unknown to me");
+        requirePromotable();
         KnownNode former = Objects.requireNonNull(primary);
         boolean isReachable = !former.is(NodeFlag.FAILED) && former.link != null && former.link.wire() != null;
         require(
@@ -138,6 +144,7 @@ final class Operator {
     void succeed() {
         KnownNode primary = nodes.myself().primary();
         require(primary != null, "This node is not the replica of a known primary");
+        requirePromotable();
         manualFailover.begin(Objects.requireNonNull(primary), ManualFailover.Mode.SUCCESSION);
     }
 
@@ -150,6 +157,7 @@ final class Operator {
         require(
                 wasReplica || ports.slots().isEmpty(),
                 "CLUSTER RESET can't be called with master nodes containing keys");
+        requirePromotable();
         manualFailover.end();
         nodes.others().forEach(nodes::remove);
         nodes.ownAll(myself, null);
@@ -187,6 +195,7 @@ final class Operator {
     void detach() {
         KnownNode myself = nodes.myself();
         if (myself.isReplica()) {
+            requirePromotable();
             manualFailover.end();
             myself.bePrimary();
             myself.shard(KnownNodes.newId(ports.random()));

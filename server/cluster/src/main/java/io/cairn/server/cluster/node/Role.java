@@ -106,13 +106,22 @@ final class Role {
     void lead(Promotion promotion, Runnable ready) {
         long change = ++changes;
         isLeading = true;
+        String before = followed;
         followed = "";
-        ports.promote(promotion, () -> {
-            if (change == changes) {
-                isLeading = false;
-                ready.run();
-            }
-        });
+        ports.promote(
+                promotion,
+                () -> {
+                    if (change == changes) {
+                        isLeading = false;
+                        ready.run();
+                    }
+                },
+                () -> {
+                    if (change == changes) {
+                        isLeading = false;
+                        followed = before; // Following it anew would start a full resync.
+                    }
+                });
     }
 
     /** Like {@link #lead}, for a node that leaves its shard and then deletes all its keys. */

@@ -52,6 +52,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -444,6 +445,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public boolean canLead() {
         return !isLoading()
+                && promotionRefusal() == null
                 && engine.storageWatch().canLead(StorageWatch.SUCCESSOR_TOLERANCE_MILLIS)
                 && loops.blockedMillis() <= StorageWatch.SUCCESSOR_TOLERANCE_MILLIS;
     }
@@ -457,8 +459,19 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public void promote(Promotion promotion, Runnable promoted) {
+    public @Nullable String promotionRefusal() {
+        return replication.get().promotionRefusal();
+    }
+
+    @Override
+    public void promote(Promotion promotion, Runnable promoted, Runnable refused) {
         changeRole(0, roleChanges.incrementAndGet(), () -> {
+            String refusal = promotionRefusal();
+            if (refusal != null) {
+                LOG.error("this node stays a replica reason=\"{}\"", refusal);
+                done(refused);
+                return;
+            }
             promote(replication.get(), promotion);
             if (control.doMembersVote()) {
                 handover.awaitQuorum();

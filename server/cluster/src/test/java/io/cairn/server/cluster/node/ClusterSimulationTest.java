@@ -408,6 +408,24 @@ class ClusterSimulationTest {
         world.requireWell();
     }
 
+    @Seeded(runs = 5)
+    void anotherReplicaIsElectedIfTheWinnerRefusesItsPromotion(long seed) {
+        SimulatedWorld world = faultFreeCluster(seed, 3, 9);
+        List<SimulatedNode> replicas = List.of(world.nodes.get(3), world.nodes.get(6));
+        replicas.forEach(node -> node.refusesPromotion = true);
+        world.nodes.get(0).crash();
+        world.run(60_000, () -> {
+            if (replicas.stream().anyMatch(node -> node.promotionRefusal() != null)) {
+                replicas.forEach(node -> node.refusesPromotion = node.promotionRefusal() != null);
+            }
+        });
+        assertEquals(1, replicas.stream().filter(node -> node.refusesPromotion).count());
+        replicas.forEach(node -> assertEquals(!node.refusesPromotion, isPrimary(node)));
+        world.nodes.get(0).start();
+        world.run(20_000, () -> {});
+        world.requireWell();
+    }
+
     /** Its replica has not heard that slots came, and has their keys. */
     @Seeded(runs = 5)
     void promotedReplicaAlsoOwnsRecentlyImportedSlots(long seed) {

@@ -72,6 +72,11 @@ final class SimulatedNode implements NodePorts {
     private Disk disk = Disk.GOOD;
     private long faultSinceMillis;
     private long roleChanges;
+
+    /** Whether a promotion finds that the log cannot be applied. */
+    boolean refusesPromotion;
+
+    private boolean hasRefused;
     private long pauses;
     private long savesAtMillis;
     private long savesBegun;
@@ -600,13 +605,21 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public void promote(Promotion promotion, Runnable promoted) {
+    public @Nullable String promotionRefusal() {
+        return hasRefused ? "the log cannot be applied" : null;
+    }
+
+    @Override
+    public void promote(Promotion promotion, Runnable promoted, Runnable refused) {
         long change = ++roleChanges;
         later(
                 world.random.nextInt(50) + (long) SYNCS_PER_PROMOTION * syncMillis,
                 () -> !isLoading && canStore(),
                 () -> {
-                    if (change == roleChanges) {
+                    if (change == roleChanges && refusesPromotion) {
+                        hasRefused = true;
+                        refused.run();
+                    } else if (change == roleChanges) {
                         isReplica = false;
                         sourceIp = "";
                         if (isSynchronous()) {
