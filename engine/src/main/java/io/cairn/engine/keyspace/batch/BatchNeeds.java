@@ -285,7 +285,8 @@ public final class BatchNeeds {
         }
         long max = maxHeapBytes();
         if (needed > max) {
-            throw new StorageException("OOM heap budget exceeded: the limit is " + max + " bytes of large values");
+            throw new StorageException("OOM heap budget exceeded: the limit is " + max
+                    + " bytes of large values. Request less, or raise memory-budget or maxmemory-clients");
         }
         throw new WouldBlockException(new Heap(needed));
     }

@@ -192,7 +192,8 @@ final class HeapBudgetIT {
                 other.call("APPEND", "a", VALUE);
             }
             assertEquals(
-                    "-OOM heap budget exceeded: the limit is 8388608 bytes of large values\r\n",
+                    "-OOM heap budget exceeded: the limit is 8388608 bytes of large values."
+                            + " Request less, or raise memory-budget or maxmemory-clients\r\n",
                     other.call("GET", "a"));
             assertEquals(REPLY, other.call("GETRANGE", "a", "0", Integer.toString(VALUE.length() - 1)));
             // Each for itself would fit twice, both together would not.
