@@ -32,6 +32,7 @@ public final class Call {
     private long retryMillis;
     private @Nullable HeapReservation ofReply;
     private @Nullable HeapReservation kept;
+    private @Nullable HeapReservation ofEffects;
 
     /** Creates a call. The caller is null for a command from the replication stream or the WAL. */
     public Call(CommandBatch batch, int db, byte[][] args, @Nullable Caller caller) {
@@ -142,6 +143,11 @@ public final class Call {
         return caller;
     }
 
+    /** Returns false for a replayed command, whose reply is discarded and therefore need not be complete. */
+    public boolean needsReply() {
+        return caller != null || !batch.mode().isStreaming();
+    }
+
     /** Whether the reply may use RESP3 types. */
     public boolean isResp3() {
         return caller != null && caller.protocol() > 2;
@@ -175,6 +181,9 @@ public final class Call {
      * reservation, because a reply may consist of many small ones, as with XREAD.
      */
     public Parts parts(long expected) {
+        if (!needsReply()) {
+            return new Parts(null, 0);
+        }
         if (ofReply == null || expected > 0) {
             ofReply = batch.needs().gather(expected);
         }
@@ -216,6 +225,17 @@ public final class Call {
         changed = true;
         propagated = true;
         log(inDb, effect);
+    }
+
+    /** Like {@link #propagate(byte[]...)}, for effects that grow with a collection. It reserves heap for their encoding. */
+    public void propagateElements(byte[]... effect) {
+        if (!batch.mode().isStreaming()) {
+            if (ofEffects == null) {
+                ofEffects = batch.needs().gather(0);
+            }
+            ofEffects.addNew(heapBytes(effect));
+        }
+        propagate(effect);
     }
 
     private void log(int inDb, byte[][] effect) {

@@ -3,43 +3,51 @@ package io.cairn.server.command;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the elements of a potentially large reply and reserves heap for them as they are added.
+ * Collects the elements of a potentially large reply and reserves heap for them as they are added. Those of a
+ * {@linkplain Call#needsReply discarded reply} are only counted.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class Parts {
     private static final int MAX_INITIAL_CAPACITY = 1 << 16; // there may be fewer elements than expected
 
-    private final HeapReservation reservation;
+    private final @Nullable HeapReservation reservation; // null if the reply is discarded
     private final List<Reply> list;
+    private int size;
 
-    Parts(HeapReservation reservation, long expected) {
+    Parts(@Nullable HeapReservation reservation, long expected) {
         this.reservation = reservation;
         this.list = new ArrayList<>((int) Math.min(expected, MAX_INITIAL_CAPACITY));
     }
 
     /** Adds an element. */
     public void add(Reply reply) {
-        count(reply);
-        list.add(reply);
+        size++;
+        if (reservation != null) {
+            reserve(reservation, reply);
+            list.add(reply);
+        }
     }
 
-    private void count(Reply reply) {
+    private static void reserve(HeapReservation reservation, Reply reply) {
         if (reply instanceof Reply.Bulk bulk) {
             reservation.add(bulk.to() - bulk.from());
         } else {
             reservation.add(0);
             if (reply instanceof Reply.Array array) {
-                array.items().forEach(this::count);
+                array.items().forEach(item -> reserve(reservation, item));
+            } else if (reply instanceof Reply.Pairs pairs) {
+                pairs.items().forEach(item -> reserve(reservation, item));
             }
         }
     }
 
     /** The number of elements so far. */
     public int size() {
-        return list.size();
+        return size;
     }
 
     /** The collected elements. */

@@ -182,7 +182,7 @@ final class Dumps {
         }
         call.notify(Event.GENERIC, "restore", key);
         call.notifyOverwritten(call.db(), key, before, MetaRow.type(row));
-        if (MetaRow.fieldsExpireAtMillis(row) != MetaRow.NO_EXPIRY) {
+        if (Payload.isTimed(row) && !batch.mode().isStreaming()) {
             propagateTimed(call, row, dueMillis);
         } else {
             byte[][] effect = call.args().clone();
@@ -244,6 +244,7 @@ final class Dumps {
                 byte[] field = fields.element().member();
                 long at = Hashes.expiry(call.batch(), row, field);
                 if (at != HashEdit.NEVER) {
+                    call.keep(field);
                     byTime.computeIfAbsent(at, k -> new ArrayList<>()).add(field);
                 }
             }
@@ -256,7 +257,7 @@ final class Dumps {
                     ascii("FIELDS"),
                     Numbers.bytes(fields.size())));
             effect.addAll(fields);
-            call.propagate(effect.toArray(new byte[0][]));
+            call.propagateElements(effect.toArray(new byte[0][]));
         });
     }
 

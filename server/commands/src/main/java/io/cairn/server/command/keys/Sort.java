@@ -173,7 +173,11 @@ final class Sort implements SortPattern.Values {
     @Override
     public byte @Nullable [] row(byte[] key) {
         call.batch().needs().require(call.db(), key);
-        return store == null ? call.batch().read(call.db(), key) : call.source(key);
+        if (store == null) {
+            return call.batch().read(call.db(), key);
+        }
+        reservation.addNew(key.length); // The batch keeps an entry even for a missing key.
+        return call.source(key);
     }
 
     /** Returns a hash field. An expired field is deleted for the same reason as an expired key. */
@@ -203,7 +207,7 @@ final class Sort implements SortPattern.Values {
         int size = Math.toIntExact(DataTypes.count(row));
         int first = reverse ? size - end : start;
         int last = (reverse ? size - start : end) - 1;
-        List<byte[]> elements = new ArrayList<>(end - start);
+        List<byte[]> elements = new ArrayList<>();
         if (type == ValueType.LIST) {
             Lists.visit(batch, row, first, last, (bytes, from, to) -> {
                 reservation.add(to - from);
@@ -349,7 +353,7 @@ final class Sort implements SortPattern.Values {
         for (int from = 0; from < items.size(); from += ITEMS_PER_EFFECT) {
             List<byte[]> push = new ArrayList<>(List.of(RPUSH, key));
             push.addAll(items.subList(from, Math.min(from + ITEMS_PER_EFFECT, items.size())));
-            call.propagate(push.toArray(byte[][]::new));
+            call.propagateElements(push.toArray(byte[][]::new));
         }
     }
 }

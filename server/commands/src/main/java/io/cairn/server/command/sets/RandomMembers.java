@@ -78,12 +78,12 @@ final class RandomMembers {
             }
             effect.add(member);
             if (effect.size() == MEMBERS_PER_EFFECT + 2) {
-                call.propagate(effect.toArray(byte[][]::new));
+                call.propagateElements(effect.toArray(byte[][]::new));
                 effect.clear();
             }
         }
         if (!effect.isEmpty()) {
-            call.propagate(effect.toArray(byte[][]::new));
+            call.propagateElements(effect.toArray(byte[][]::new));
         }
         set.store();
         call.notify(Event.SET, "spop", call.arg(1));

@@ -33,7 +33,7 @@ public final class SortedSetEffects {
             for (Scored member : members.subList(from, Math.min(from + MEMBERS_PER_EFFECT, members.size()))) {
                 effect.add(member.member());
             }
-            call.propagate(effect.toArray(byte[][]::new));
+            call.propagateElements(effect.toArray(byte[][]::new));
         }
     }
 
@@ -48,7 +48,7 @@ public final class SortedSetEffects {
                 effect.add(Doubles.format(member.score()));
                 effect.add(member.member());
             }
-            call.propagate(effect.toArray(byte[][]::new));
+            call.propagateElements(effect.toArray(byte[][]::new));
         }
     }
 }

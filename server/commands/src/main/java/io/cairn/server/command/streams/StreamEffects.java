@@ -47,7 +47,7 @@ final class StreamEffects {
 
     /** Logs that an entry is pending for a consumer or, if the entry was deleted, that it is no longer pending. */
     void claim(byte[] id, byte[] consumer, long deliveredMillis, long deliveries) {
-        call.propagate(
+        call.propagateElements(
                 XCLAIM,
                 key,
                 group.name(),
