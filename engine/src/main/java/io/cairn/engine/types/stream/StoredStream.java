@@ -373,11 +373,17 @@ public final class StoredStream {
         return row == null ? null : new StreamGroup(this, name, row);
     }
 
-    /** All groups, ordered by name. */
+    /** All groups, ordered by name. It reserves no heap for them. */
     public List<StreamGroup> groups() {
         List<StreamGroup> all = new ArrayList<>();
+        visitGroups(all::add);
+        return all;
+    }
+
+    /** Visits all groups in the order of their names. */
+    public void visitGroups(Consumer<StreamGroup> visitor) {
         if (groups == 0) {
-            return all;
+            return;
         }
         try (RowCursor cursor = batch.rows()
                 .cursor(
@@ -385,10 +391,9 @@ public final class StoredStream {
                         StreamRows.start(version, StreamRows.GROUP),
                         StreamRows.end(version, StreamRows.GROUP))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                all.add(new StreamGroup(this, StreamRows.groupName(cursor.key()), cursor.value()));
+                visitor.accept(new StreamGroup(this, StreamRows.groupName(cursor.key()), cursor.value()));
             }
         }
-        return all;
     }
 
     /** Creates a group that does not exist yet. */

@@ -71,10 +71,12 @@ final class StreamChunks extends ValueChunks {
             add("RESTORE", MIN_UNFINISHED_MILLIS, serializer.payload(row, groupsOnly));
             for (StreamGroup group : stream.groups()) {
                 groups.add(ByteBuffer.wrap(group.name()));
-                group.consumers().stream()
-                        // A payload stores only one of the two times.
-                        .filter(consumer -> consumer.activeMillis() != consumer.seenMillis())
-                        .forEach(consumer -> seen.add(Consumer.of(group, consumer.name())));
+                group.visitConsumers(consumer -> {
+                    // A payload stores only one of the two times.
+                    if (consumer.activeMillis() != consumer.seenMillis()) {
+                        seen.add(Consumer.of(group, consumer.name()));
+                    }
+                });
             }
             isBegun = true;
         }

@@ -2,6 +2,7 @@ package io.cairn.engine.types.stream;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StreamGroup {
+    /** The heap of an entry of {@link #known} and its key. */
+    private static final long KNOWN_BYTES = 96;
+
     private final StoredStream stream;
     private final byte[] name;
     private StreamId lastId;
@@ -32,6 +36,7 @@ public final class StreamGroup {
     private long nextNackNumber = -1; // -1 until it has been read
     private boolean changed;
     private final Map<ByteBuffer, StreamConsumer> known = new LinkedHashMap<>();
+    private @Nullable HeapReservation ofKnown;
 
     StreamGroup(StoredStream stream, byte[] name, byte[] row) {
         this.stream = stream;
@@ -120,11 +125,19 @@ public final class StreamGroup {
         if (found == null && consumerCount > 0) {
             byte[] row = stream.batch.rows().get(Family.ROWS, consumerKey(consumer));
             if (row != null) {
+                reserveKnown(consumer);
                 found = new StreamConsumer(consumer, row);
                 known.put(ByteBuffer.wrap(consumer), found);
             }
         }
         return found;
+    }
+
+    private void reserveKnown(byte[] consumer) {
+        if (ofKnown == null) {
+            ofKnown = stream.batch.needs().gather(0);
+        }
+        ofKnown.addNew(KNOWN_BYTES + consumer.length);
     }
 
     /** Creates a consumer that does not exist yet. */
@@ -138,17 +151,15 @@ public final class StreamGroup {
         return created;
     }
 
-    /** All consumers, ordered by name. */
-    public List<StreamConsumer> consumers() {
-        List<StreamConsumer> all = new ArrayList<>();
+    /** Visits all stored consumers in the order of their names. */
+    public void visitConsumers(Consumer<StreamConsumer> visitor) {
         byte[] scope = StreamRows.scope(stream.version, StreamRows.CONSUMER, name);
         try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
-                all.add(new StreamConsumer(Arrays.copyOfRange(key, scope.length, key.length), cursor.value()));
+                visitor.accept(new StreamConsumer(Arrays.copyOfRange(key, scope.length, key.length), cursor.value()));
             }
         }
-        return all;
     }
 
     /** Deletes a consumer with its pending entries. */

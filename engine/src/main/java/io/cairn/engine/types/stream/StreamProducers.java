@@ -197,8 +197,7 @@ public final class StreamProducers {
 
     private List<Producer> producers(byte[] from, long max) {
         List<Producer> found = new ArrayList<>();
-        byte[] end = StreamRows.end(stream.version, StreamRows.PRODUCER);
-        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, from, end)) {
+        try (RowCursor cursor = producersFrom(from)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < max; cursor.next()) {
                 found.add(Producer.of(StreamRows.groupName(cursor.key()), cursor.value()));
             }
@@ -206,18 +205,26 @@ public final class StreamProducers {
         return found;
     }
 
+    private RowCursor producersFrom(byte[] from) {
+        return stream.batch.rows().cursor(Family.ROWS, from, StreamRows.end(stream.version, StreamRows.PRODUCER));
+    }
+
     /** Counts the tracked producers and messages. */
     public Tracked tracked() {
         long producers = 0;
         long messages = 0;
         if (stream.producers().producers() > 0) {
-            for (Producer one : producers(StreamRows.start(stream.version, StreamRows.PRODUCER), Long.MAX_VALUE)) {
-                long first = one.first();
-                while (first < one.next() && isExpired(id(ordered(one.name(), first)))) {
-                    first++;
+            byte[] from = StreamRows.start(stream.version, StreamRows.PRODUCER);
+            try (RowCursor cursor = producersFrom(from)) {
+                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                    Producer one = Producer.of(StreamRows.groupName(cursor.key()), cursor.value());
+                    long first = one.first();
+                    while (first < one.next() && isExpired(id(ordered(one.name(), first)))) {
+                        first++;
+                    }
+                    producers += first < one.next() ? 1 : 0;
+                    messages += one.next() - first;
                 }
-                producers += first < one.next() ? 1 : 0;
-                messages += one.next() - first;
             }
         }
         return new Tracked(producers, messages);

@@ -391,7 +391,9 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
             assertEquals(pending.lastKey(), group.edge(true));
         }
         List<String> names = new ArrayList<>();
-        for (StreamConsumer consumer : group.consumers()) {
+        List<StreamConsumer> stored = new ArrayList<>();
+        group.visitConsumers(stored::add);
+        for (StreamConsumer consumer : stored) {
             String name = text(consumer.name());
             names.add(name);
             assertEquals(expected.consumers.get(name), consumer.seenMillis());

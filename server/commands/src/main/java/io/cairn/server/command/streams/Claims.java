@@ -8,6 +8,7 @@ import io.cairn.engine.types.stream.StreamConsumer;
 import io.cairn.engine.types.stream.StreamGroup;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +33,7 @@ final class Claims {
     private final StreamEffects effects;
     private final long nowMillis;
     private final long minIdleMillis;
-    private final List<Reply> claimed = new ArrayList<>();
+    private final Parts claimed;
     private boolean justId;
     private boolean logged;
     private boolean isNewConsumer;
@@ -47,6 +48,7 @@ final class Claims {
         }
         this.stream = found;
         this.group = of;
+        this.claimed = call.parts(0);
         this.effects = new StreamEffects(call, call.arg(1), of);
         this.nowMillis = call.batch().nowMillis();
         this.minIdleMillis = minIdleMillis.getAsLong();
@@ -122,7 +124,7 @@ final class Claims {
             claims.effects.lastId();
         }
         claims.finish(consumer);
-        return Reply.array(claims.claimed);
+        return Reply.array(claims.claimed.list());
     }
 
     private static @Nullable StreamId first(Call call, int index) {
@@ -191,7 +193,7 @@ final class Claims {
     }
 
     private void finish(StreamConsumer consumer) {
-        if (isNewConsumer && claimed.isEmpty()) {
+        if (isNewConsumer && claimed.size() == 0) {
             effects.consumer(consumer); // otherwise a logged claim creates it
         }
         group.store();
@@ -219,9 +221,8 @@ final class Claims {
         Scan scan = claims.new Scan(consumer, count);
         claims.group.visitPending(start, StreamId.LAST, scan::visit);
         claims.finish(consumer);
-        List<Reply> deleted = new ArrayList<>();
-        scan.deleted.forEach(id -> deleted.add(StreamCalls.id(id)));
-        return Reply.array(List.of(StreamCalls.id(scan.cursor), Reply.array(claims.claimed), Reply.array(deleted)));
+        return Reply.array(List.of(
+                StreamCalls.id(scan.cursor), Reply.array(claims.claimed.list()), Reply.array(scan.deleted.list())));
     }
 
     private static long count(Call call, int index) {
@@ -234,7 +235,7 @@ final class Claims {
 
     /** One XAUTOCLAIM pass over the pending entries. It stops at the cursor where the next pass begins. */
     private final class Scan {
-        private final List<StreamId> deleted = new ArrayList<>();
+        private final Parts deleted = call.parts(0);
         private final StreamConsumer consumer;
         private long left;
         private long attempts;
@@ -255,7 +256,7 @@ final class Claims {
             Packed fields = stream.words(entry.id());
             if (fields == null) {
                 forget(entry, entry.id().text());
-                deleted.add(entry.id());
+                deleted.add(StreamCalls.id(entry.id()));
                 left--;
             } else if (!isTooYoung(entry)) {
                 take(

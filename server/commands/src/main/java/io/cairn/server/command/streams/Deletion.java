@@ -1,6 +1,7 @@
 package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.stream.PendingEntry;
 import io.cairn.engine.types.stream.StoredStream;
@@ -35,20 +36,33 @@ final class Deletion {
     private static final long DELETED = 1;
     private static final long REFERENCED = 2;
 
+    /** The heap of a loaded group, beyond that of an element. */
+    private static final long GROUP_BYTES = 96;
+
+    private final Call call;
     private final StoredStream stream;
     private final References references;
-    private final List<StreamGroup> groups;
+    private final List<StreamGroup> groups = new ArrayList<>();
+    private final HeapReservation heap;
     private final Map<StreamGroup, List<byte[]>> released = new LinkedHashMap<>();
 
-    /** Creates a deletion for a command that does not itself acknowledge entries. */
-    Deletion(StoredStream stream, References references) {
-        this(stream, references, references == References.KEEPREF ? List.of() : stream.groups());
-    }
-
-    private Deletion(StoredStream stream, References references, List<StreamGroup> groups) {
+    /** Creates a deletion. {@code acknowledging} is the group in which the command itself acknowledges entries, if any. */
+    Deletion(Call call, StoredStream stream, References references, @Nullable StreamGroup acknowledging) {
+        this.call = call;
         this.stream = stream;
         this.references = references;
-        this.groups = groups;
+        this.heap = call.batch().needs().gather(0);
+        if (acknowledging != null) {
+            groups.add(acknowledging);
+        }
+        if (references != References.KEEPREF) {
+            stream.visitGroups(group -> {
+                if (acknowledging == null || !Arrays.equals(group.name(), acknowledging.name())) {
+                    heap.addNew(GROUP_BYTES + group.name().length);
+                    groups.add(group);
+                }
+            });
+        }
     }
 
     /** Whether every group has read and acknowledged the entry. */
@@ -67,7 +81,13 @@ final class Deletion {
         PendingEntry entry = group.pending(id);
         if (entry != null) {
             group.release(entry);
-            released.computeIfAbsent(group, first -> new ArrayList<>()).add(id.text());
+            if (call.batch().mode().isStreaming()) {
+                call.changed(); // A replay logs nothing, so it need not keep the IDs.
+            } else {
+                byte[] text = id.text();
+                heap.add(text.length);
+                released.computeIfAbsent(group, first -> new ArrayList<>()).add(text);
+            }
         }
         return entry != null;
     }
@@ -78,7 +98,7 @@ final class Deletion {
     }
 
     /** Logs the released entries as XACK, which every replica supports. */
-    void logReleased(Call call) {
+    void logReleased() {
         released.forEach((group, ids) -> propagate(call, ids, XACK, call.arg(1), group.name()));
     }
 
@@ -146,7 +166,7 @@ final class Deletion {
         if (stream == null) {
             return request.nothing();
         }
-        return run(call, request, new Deletion(stream, request.references()), null);
+        return run(call, request, new Deletion(call, stream, request.references(), null), null);
     }
 
     static Reply xackdel(Call call) {
@@ -156,13 +176,7 @@ final class Deletion {
         if (stream == null || group == null) {
             return request.nothing();
         }
-        List<StreamGroup> groups = new ArrayList<>(List.of(group));
-        if (request.references() != References.KEEPREF) {
-            stream.groups().stream()
-                    .filter(other -> !Arrays.equals(other.name(), group.name()))
-                    .forEach(groups::add);
-        }
-        return run(call, request, new Deletion(stream, request.references(), groups), group);
+        return run(call, request, new Deletion(call, stream, request.references(), group), group);
     }
 
     private static Reply run(Call call, Request request, Deletion deletion, @Nullable StreamGroup group) {
@@ -178,7 +192,7 @@ final class Deletion {
             }
         }
         deletion.store();
-        deletion.logReleased(call);
+        deletion.logReleased();
         if (!deleted.isEmpty()) {
             stream.store(call.db(), call.arg(1));
             call.notify(Event.STREAM, "xdel", call.arg(1));

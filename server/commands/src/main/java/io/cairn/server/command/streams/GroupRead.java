@@ -2,6 +2,7 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.stream.EntryCursor;
 import io.cairn.engine.types.stream.PendingEntry;
@@ -12,11 +13,12 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class GroupRead {
+    /** Nacked entries come first, and the others by delivery time. */
+    private static final Comparator<PendingEntry> CLAIM_ORDER = Comparator.comparingLong(PendingEntry::deliveredMillis)
+            .thenComparingLong(PendingEntry::nackNumber)
+            .thenComparing(PendingEntry::id);
+
     private final Call call;
     private final ReadRequest request;
     private final StoredStream stream;
@@ -65,7 +72,7 @@ final class GroupRead {
         StreamGroup group = requireGroup(stream, wanted.key(), name);
         StreamId after = wanted.after();
         boolean news = after == null && hasNewEntries(stream, group);
-        List<PendingEntry> idle = after == null ? idle(call, request, stream, group) : List.of();
+        List<PendingEntry> idle = after == null ? idle(call, request, stream, group, limit.maxEntries()) : List.of();
         StreamEffects effects = new StreamEffects(call, wanted.key(), group);
         boolean created = group.consumer(request.consumer()) == null;
         StreamConsumer consumer = StreamCalls.seenConsumer(call, wanted.key(), group, request.consumer());
@@ -114,23 +121,28 @@ final class GroupRead {
                 && stream.lastEntryId().isAfter(group.lastId());
     }
 
-    /** The pending entries that have been idle long enough to be claimed, up to COUNT: nacked ones first, then by delivery time. */
-    private static List<PendingEntry> idle(Call call, ReadRequest request, StoredStream stream, StreamGroup group) {
+    /** The first {@code max} pending entries that have been idle long enough to be claimed. */
+    private static List<PendingEntry> idle(
+            Call call, ReadRequest request, StoredStream stream, StreamGroup group, long max) {
         if (request.claimMillis() < 0) {
             return List.of();
         }
         long latest = call.batch().nowMillis() - request.claimMillis();
-        List<PendingEntry> found = new ArrayList<>();
+        HeapReservation heap = call.batch().needs().gather(0);
+        Queue<PendingEntry> found = new PriorityQueue<>(CLAIM_ORDER.reversed());
         group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
-            if (entry.deliveredMillis() <= latest && stream.contains(entry.id())) {
+            boolean isAmongFirst = found.size() < max || CLAIM_ORDER.compare(entry, found.element()) < 0;
+            if (isAmongFirst && entry.deliveredMillis() <= latest && stream.contains(entry.id())) {
+                if (found.size() == max) {
+                    found.remove();
+                } else {
+                    heap.add(entry.consumer().length);
+                }
                 found.add(entry);
             }
             return true;
         });
-        found.sort(Comparator.comparingLong(PendingEntry::deliveredMillis)
-                .thenComparingLong(PendingEntry::nackNumber)
-                .thenComparing(PendingEntry::id));
-        return request.count() > 0 && found.size() > request.count() ? found.subList(0, (int) request.count()) : found;
+        return found.stream().sorted(CLAIM_ORDER).toList();
     }
 
     /** The milliseconds until the request can claim the first pending entry, at least 1. */
@@ -189,15 +201,7 @@ final class GroupRead {
 
     private void history(StreamId after) {
         long now = call.batch().nowMillis();
-        List<PendingEntry> found = new ArrayList<>();
         group.visitClaimed(consumer, after.next(), StreamId.LAST, entry -> {
-            found.add(entry);
-            return found.size() < (request.count() == 0 ? request.maxCount() : request.count());
-        });
-        for (PendingEntry entry : found) {
-            if (isFull()) {
-                break;
-            }
             Packed words = stream.words(entry.id());
             if (words == null) {
                 add(Reply.array(List.of(StreamCalls.id(entry.id()), Reply.NULL_ARRAY)));
@@ -206,7 +210,8 @@ final class GroupRead {
                 group.claim(entry, entry.id(), consumer, now, entry.nextDeliveries());
                 effects.claim(entry.id().text(), consumer.name(), now, entry.nextDeliveries());
             }
-        }
+            return !isFull();
+        });
     }
 
     private void deliver() {

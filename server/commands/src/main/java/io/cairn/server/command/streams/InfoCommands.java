@@ -17,6 +17,7 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.KeySpec;
+import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,9 +93,9 @@ final class InfoCommands {
         } else {
             List<Reply> entries = StreamCalls.entries(call, stream, StreamId.ZERO, StreamId.LAST, false, count);
             addField(fields, "entries", Reply.array(entries));
-            List<Reply> groups = new ArrayList<>();
-            stream.groups().forEach(group -> groups.add(full(state, group, count)));
-            addField(fields, "groups", Reply.array(groups));
+            Parts groups = call.parts(0);
+            stream.visitGroups(group -> addGroup(call, groups, state, group, count));
+            addField(fields, "groups", Reply.array(groups.list()));
         }
         return new Reply.Pairs(fields);
     }
@@ -113,20 +114,25 @@ final class InfoCommands {
         return entry.isEmpty() ? Reply.NULL : entry.get(0);
     }
 
-    private static Reply full(StreamPart.State state, StreamGroup group, long count) {
+    /** The nested lists are added while they are empty, so that their elements are reserved only once. */
+    private static void addGroup(Call call, Parts groups, StreamPart.State state, StreamGroup group, long count) {
         List<Reply> fields = new ArrayList<>();
         addField(fields, "name", Reply.bulk(group.name()));
         addField(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
         addField(fields, "entries-read", orNull(group.entriesRead()));
         addField(fields, "lag", lag(state, group));
         addField(fields, "pel-count", Reply.integer(group.pending()));
-        List<StreamConsumer> all = group.consumers();
-        long nacked = group.pending()
-                - all.stream().mapToLong(StreamConsumer::pending).sum();
+        long[] owned = {0};
+        group.visitConsumers(consumer -> owned[0] += consumer.pending());
+        long nacked = group.pending() - owned[0];
         if (nacked > 0) { // clients written for Redis 8.6 may reject a field that they do not know
             addField(fields, "nacked-count", Reply.integer(nacked));
         }
-        List<Reply> pending = new ArrayList<>();
+        Parts pending = call.parts(0);
+        Parts consumers = call.parts(0);
+        addField(fields, "pending", Reply.array(pending.list()));
+        addField(fields, "consumers", Reply.array(consumers.list()));
+        groups.add(new Reply.Pairs(fields));
         group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
                     StreamCalls.id(entry.id()),
@@ -135,20 +141,19 @@ final class InfoCommands {
                     Reply.integer(entry.deliveries()))));
             return count == 0 || pending.size() < count;
         });
-        addField(fields, "pending", Reply.array(pending));
-        List<Reply> consumers = new ArrayList<>();
-        all.forEach(consumer -> consumers.add(full(group, consumer, count)));
-        addField(fields, "consumers", Reply.array(consumers));
-        return new Reply.Pairs(fields);
+        group.visitConsumers(consumer -> addConsumer(call, consumers, group, consumer, count));
     }
 
-    private static Reply full(StreamGroup group, StreamConsumer consumer, long count) {
+    private static void addConsumer(
+            Call call, Parts consumers, StreamGroup group, StreamConsumer consumer, long count) {
         List<Reply> fields = new ArrayList<>();
         addField(fields, "name", Reply.bulk(consumer.name()));
         addField(fields, "seen-time", Reply.integer(consumer.seenMillis()));
         addField(fields, "active-time", Reply.integer(consumer.activeMillis()));
         addField(fields, "pel-count", Reply.integer(consumer.pending()));
-        List<Reply> pending = new ArrayList<>();
+        Parts pending = call.parts(0);
+        addField(fields, "pending", Reply.array(pending.list()));
+        consumers.add(new Reply.Pairs(fields));
         group.visitClaimed(consumer, StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
                     StreamCalls.id(entry.id()),
@@ -156,14 +161,12 @@ final class InfoCommands {
                     Reply.integer(entry.deliveries()))));
             return count == 0 || pending.size() < count;
         });
-        addField(fields, "pending", Reply.array(pending));
-        return new Reply.Pairs(fields);
     }
 
     private static Reply groups(Call call) {
         StoredStream stream = existing(call);
-        List<Reply> groups = new ArrayList<>();
-        for (StreamGroup group : stream.groups()) {
+        Parts groups = call.parts(0);
+        stream.visitGroups(group -> {
             List<Reply> fields = new ArrayList<>();
             addField(fields, "name", Reply.bulk(group.name()));
             addField(fields, "consumers", Reply.integer(group.consumerCount()));
@@ -172,8 +175,8 @@ final class InfoCommands {
             addField(fields, "entries-read", orNull(group.entriesRead()));
             addField(fields, "lag", lag(stream.state(), group));
             groups.add(new Reply.Pairs(fields));
-        }
-        return Reply.array(groups);
+        });
+        return Reply.array(groups.list());
     }
 
     private static Reply consumers(Call call) {
@@ -181,8 +184,8 @@ final class InfoCommands {
         if (group == null) {
             throw GroupCommands.noGroup(call);
         }
-        List<Reply> consumers = new ArrayList<>();
-        for (StreamConsumer consumer : group.consumers()) {
+        Parts consumers = call.parts(0);
+        group.visitConsumers(consumer -> {
             long idle = call.batch().nowMillis() - consumer.seenMillis();
             List<Reply> fields = new ArrayList<>();
             addField(fields, "name", Reply.bulk(consumer.name()));
@@ -192,8 +195,8 @@ final class InfoCommands {
             boolean never = consumer.activeMillis() == StreamPart.Consumer.NEVER;
             addField(fields, "inactive", Reply.integer(never ? -1 : Math.max(0, inactive)));
             consumers.add(new Reply.Pairs(fields));
-        }
-        return Reply.array(consumers);
+        });
+        return Reply.array(consumers.list());
     }
 
     /** The number of entries that the group has not read, or a null reply if it cannot be determined. */

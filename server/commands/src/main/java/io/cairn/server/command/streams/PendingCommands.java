@@ -19,7 +19,6 @@ import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -84,7 +83,7 @@ final class PendingCommands {
 
     private static Reply xpending(Call call) {
         if (call.count() == 3) {
-            return summary(group(call));
+            return summary(call, group(call));
         }
         if (call.count() < 6 || call.count() > 9) {
             throw CommandException.syntax();
@@ -114,22 +113,22 @@ final class PendingCommands {
         return group;
     }
 
-    private static Reply summary(StreamGroup group) {
+    private static Reply summary(Call call, StreamGroup group) {
         if (group.pending() == 0) {
             return Reply.array(List.of(Reply.ZERO, Reply.NULL, Reply.NULL, Reply.NULL_ARRAY));
         }
-        List<Reply> consumers = new ArrayList<>();
-        for (StreamConsumer consumer : group.consumers()) {
+        Parts consumers = call.parts(0);
+        group.visitConsumers(consumer -> {
             if (consumer.pending() > 0) {
                 consumers.add(Reply.array(
                         List.of(Reply.bulk(consumer.name()), Reply.bulk(Numbers.bytes(consumer.pending())))));
             }
-        }
+        });
         return Reply.array(List.of(
                 Reply.integer(group.pending()),
                 StreamCalls.id(group.edge(false)),
                 StreamCalls.id(group.edge(true)),
-                Reply.array(consumers)));
+                Reply.array(consumers.list())));
     }
 
     private static Reply list(

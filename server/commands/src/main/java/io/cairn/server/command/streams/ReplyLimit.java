@@ -10,6 +10,9 @@ import io.cairn.server.command.WireSize;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class ReplyLimit {
+    /** No entry has a shorter encoding. */
+    private static final int MIN_ENTRY_BYTES = 16;
+
     private final ReadRequest request;
     private long entries;
     private long bytes;
@@ -25,6 +28,12 @@ final class ReplyLimit {
             bytes += WireSize.of(entry);
         }
         return entry;
+    }
+
+    /** An upper bound on the entries that one stream can contribute. It is at least 1. */
+    long maxEntries() {
+        return Math.min(
+                request.count() > 0 ? request.count() : request.maxCount(), request.maxBytes() / MIN_ENTRY_BYTES + 1);
     }
 
     /** Whether the reply is complete. */

@@ -168,7 +168,7 @@ final class Trim {
 
     /** Trims; returns how many entries were deleted. */
     long apply(StoredStream stream) {
-        Deletion trimming = new Deletion(stream, references == null ? References.KEEPREF : references);
+        Deletion trimming = new Deletion(call, stream, references == null ? References.KEEPREF : references, null);
         deletion = trimming;
         long maxDeleted = limit == 0 ? Long.MAX_VALUE : limit;
         long deleted = references == References.ACKED
@@ -223,7 +223,7 @@ final class Trim {
         }
         call.propagate(effect.toArray(byte[][]::new));
         if (isLoggedSeparately && deletion != null) {
-            deletion.logReleased(call);
+            deletion.logReleased();
         }
     }
 }
