@@ -2,7 +2,9 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
@@ -11,7 +13,10 @@ import io.cairn.engine.types.element.MemberSet;
 import io.cairn.engine.types.spi.MemberType;
 import io.cairn.engine.types.zset.SortedSets;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -92,43 +97,49 @@ public final class RandomElements {
 
     /** Draws {@code count} elements with replacement. */
     public List<Element> repeated(int count) {
-        batch.needs().requireHeapForChunks(count);
-        List<Element> drawn = new ArrayList<>(count);
-        if (isWorthReadingAll(count)) {
-            List<Element> all = all();
-            for (int i = 0; i < count; i++) {
-                drawn.add(all.get(random.nextInt(all.size())));
-            }
-            return drawn;
+        if (count < size && MetaRow.inRows(row)) {
+            return isWorthReadingAll(count) ? atRandomIndexes(count) : drawEach(count, element -> true);
         }
-        try (RowCursor cursor = ElementRows.cursor(batch, row)) {
-            for (int i = 0; i < count; i++) {
-                drawn.add(next(cursor));
-            }
+        batch.needs().requireHeapForChunks(count);
+        List<Element> all = all();
+        List<Element> drawn = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            drawn.add(all.get(random.nextInt(all.size())));
         }
         return drawn;
     }
 
     /** Draws {@code count} distinct elements, or returns all if there are no more than that. */
     public List<Element> distinct(long count) {
-        batch.needs().requireHeapForChunks(Math.min(count, size));
         if (count >= size) {
             return all();
         }
         if (isWorthReadingAll(count)) {
-            return reservoir((int) count);
+            return shuffled(selection(count));
         }
-        List<Element> drawn = new ArrayList<>((int) count);
-        MemberSet seen = new MemberSet();
+        MemberSet seen = new MemberSet(batch.needs().gather(0));
+        return drawEach(count, element -> seen.add(element.member()));
+    }
+
+    private List<Element> drawEach(long count, Predicate<Element> isAccepted) {
+        HeapReservation heap = batch.needs().gather(count);
+        List<Element> drawn = new ArrayList<>();
         try (RowCursor cursor = ElementRows.cursor(batch, row)) {
             while (drawn.size() < count) {
                 Element element = next(cursor);
-                if (seen.add(element.member())) {
-                    drawn.add(element);
+                if (isAccepted.test(element)) {
+                    drawn.add(reserved(heap, element));
                 }
             }
         }
         return drawn;
+    }
+
+    /** An element keeps both arrays of its row on the heap. A packed row is small, and a large one was reserved when it was read. */
+    private Element reserved(HeapReservation heap, Element element) {
+        boolean isCovered = !MetaRow.inRows(row) || element.valueBytes().length > LargeRows.THRESHOLD_BYTES;
+        heap.addNew(isCovered ? 0 : (long) element.bytes().length + element.valueBytes().length);
+        return element;
     }
 
     private boolean isWorthReadingAll(long draws) {
@@ -139,13 +150,7 @@ public final class RandomElements {
     }
 
     private List<Element> all() {
-        List<Element> all = new ArrayList<>((int) size);
-        try (ElementCursor cursor = type.cursor(batch, row)) {
-            while (cursor.next()) {
-                all.add(cursor.element());
-            }
-        }
-        return all;
+        return selection(size);
     }
 
     private Element at(long index) {
@@ -159,22 +164,42 @@ public final class RandomElements {
         throw new IllegalStateException("collection has fewer elements than its count " + size);
     }
 
-    /** Reservoir sampling over one scan. */
-    private List<Element> reservoir(int count) {
-        List<Element> kept = new ArrayList<>(count);
+    /** Selection sampling in one scan. Unlike a reservoir, it keeps only elements of the result, in their stored order. */
+    private List<Element> selection(long count) {
+        HeapReservation heap = batch.needs().gather(count);
+        List<Element> kept = new ArrayList<>();
         try (ElementCursor cursor = type.cursor(batch, row)) {
-            for (long read = 0; cursor.next(); read++) {
-                if (read < count) {
-                    kept.add(cursor.element());
-                } else {
-                    long place = random.nextLong(read + 1);
-                    if (place < count) {
-                        kept.set((int) place, cursor.element());
-                    }
+            for (long left = size; kept.size() < count && cursor.next(); left--) {
+                if (random.nextLong(left) < count - kept.size()) {
+                    kept.add(reserved(heap, cursor.element()));
                 }
             }
         }
         return kept;
+    }
+
+    /** Draws with replacement in one scan. */
+    private List<Element> atRandomIndexes(int count) {
+        HeapReservation heap = batch.needs().gather(count);
+        batch.needs().requireHeap((long) count * Long.BYTES);
+        long[] indexes = random.longs(count, 0, size).toArray();
+        Arrays.sort(indexes);
+        List<Element> drawn = new ArrayList<>();
+        try (ElementCursor cursor = type.cursor(batch, row)) {
+            for (long index = 0; drawn.size() < count && cursor.next(); index++) {
+                while (drawn.size() < count && indexes[drawn.size()] == index) {
+                    drawn.add(reserved(heap, cursor.element()));
+                }
+            }
+        }
+        return shuffled(drawn);
+    }
+
+    private List<Element> shuffled(List<Element> elements) {
+        for (int i = 1; i < elements.size(); i++) {
+            Collections.swap(elements, i, random.nextInt(i + 1));
+        }
+        return elements;
     }
 
     /** Draws one of many elements, reusing the cursor. */

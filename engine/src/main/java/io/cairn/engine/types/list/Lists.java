@@ -3,6 +3,7 @@ package io.cairn.engine.types.list;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.Packed;
 import java.util.ArrayList;
@@ -71,18 +72,24 @@ public final class Lists {
     /** Removes up to {@code count} (at least one) items from an end and returns them, outermost first. */
     public static List<byte[]> pop(CommandBatch batch, int db, byte[] key, byte[] row, boolean atHead, long count) {
         long size = size(row);
+        long taken = Math.min(count, size);
+        HeapReservation heap = batch.needs().gather(taken);
+        List<byte[]> items = new ArrayList<>((int) Math.min(taken, RANGE_EXPECTED_MAX));
         if (count < size && MetaRow.inRows(row)) {
             ListRows rows = new ListRows(batch, row);
-            List<byte[]> items = new ArrayList<>((int) count);
             for (long i = 0; i < count; i++) {
-                items.add(rows.pop(atHead));
+                byte[] item = rows.pop(atHead);
+                heap.add(item.length);
+                items.add(item);
             }
             batch.set(db, key, rows.row());
             return items;
         }
-        long taken = Math.min(count, size);
         long from = atHead ? 0 : size - taken;
-        List<byte[]> items = range(batch, row, from, from + taken - 1);
+        visit(batch, row, from, from + taken - 1, (bytes, start, end) -> {
+            heap.add(end - start);
+            items.add(Arrays.copyOfRange(bytes, start, end));
+        });
         if (!atHead) {
             Collections.reverse(items);
         }
@@ -210,7 +217,7 @@ public final class Lists {
      */
     public static long[] positions(
             CommandBatch batch, byte[] row, byte[] item, boolean fromTail, long skip, long limit, long compareMax) {
-        Matches matches = new Matches(skip, limit);
+        Matches matches = new Matches(batch, skip, limit);
         if (MetaRow.inRows(row)) {
             new ListRows(batch, row).search(item, fromTail, compareMax, matches);
         } else {
@@ -247,12 +254,14 @@ public final class Lists {
 
     /** Collects the matches of a search, skipping the first {@code skip} and keeping up to {@code limit}. */
     static final class Matches {
+        private final CommandBatch batch;
         private long skip;
         private final long limit;
         private long[] found = new long[1];
         private int count;
 
-        Matches(long skip, long limit) {
+        Matches(CommandBatch batch, long skip, long limit) {
+            this.batch = batch;
             this.skip = skip;
             this.limit = limit;
         }
@@ -263,6 +272,7 @@ public final class Lists {
                 return;
             }
             if (count == found.length) {
+                batch.needs().requireHeap(2L * count * Long.BYTES); // The total also covers a copy.
                 found = Arrays.copyOf(found, count * 2);
             }
             found[count++] = index;

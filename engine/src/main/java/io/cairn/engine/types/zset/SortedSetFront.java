@@ -2,6 +2,7 @@ package io.cairn.engine.types.zset;
 
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.Scored;
 import java.util.ArrayList;
@@ -45,12 +46,14 @@ final class SortedSetFront {
     private void read(CommandBatch batch, byte[] row, int count) {
         long size = SortedSets.size(row);
         long max = Math.min(size, Math.max(count, ahead));
+        HeapReservation heap = batch.needs().gather(count);
         List<Scored> read = new ArrayList<>((int) max);
         try (ScoredCursor cursor =
                 SortedSets.byRank(batch, row, highest ? size - max : 0, highest ? size - 1 : max - 1, highest)) {
             for (long bytes = 0; (read.size() < count || bytes < AHEAD_BYTES_MAX) && cursor.next(); ) {
                 Scored next = cursor.current();
                 bytes += next.end() - next.start();
+                heap.add(next.end() - next.start());
                 read.add(next);
             }
         }

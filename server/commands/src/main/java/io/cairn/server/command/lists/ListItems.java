@@ -26,6 +26,9 @@ import java.util.List;
  * <p><i>Immutable.</i>
  */
 final class ListItems {
+    /** The heap of an integer in a reply. */
+    private static final long INDEX_BYTES = 28;
+
     private ListItems() {}
 
     static List<Command> commands() {
@@ -191,6 +194,7 @@ final class ListItems {
         if (count < 0) {
             return found.length == 0 ? Reply.NULL : Reply.integer(found[0]);
         }
+        call.batch().needs().requireHeap(INDEX_BYTES * found.length);
         List<Reply> indices = new ArrayList<>(found.length);
         for (long index : found) {
             indices.add(Reply.integer(index));

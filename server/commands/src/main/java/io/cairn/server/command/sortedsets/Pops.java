@@ -5,6 +5,7 @@ import static io.cairn.server.command.KeySpec.Access.DELETE;
 import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
@@ -59,11 +60,23 @@ final class Pops {
         if (row == null || count == 0) {
             return Reply.EMPTY_ARRAY;
         }
-        SortedSetCalls.Members members = new SortedSetCalls.Members(call, true, counted && call.isResp3());
         List<Scored> removed = remove(call, call.arg(1), row, highest, count);
-        removed.forEach(members::add);
         call.changed(removed.size());
-        return members.reply();
+        return reply(removed, counted && call.isResp3());
+    }
+
+    /** {@link #remove} has reserved the heap for this reply. */
+    private static Reply reply(List<Scored> popped, boolean nested) {
+        List<Reply> items = new ArrayList<>();
+        for (Scored scored : popped) {
+            List<Reply> pair = List.of(SortedSetCalls.bulk(scored), Reply.real(scored.score()));
+            if (nested) {
+                items.add(Reply.array(pair));
+            } else {
+                items.addAll(pair);
+            }
+        }
+        return Reply.array(items);
     }
 
     private static Reply zmpop(Call call) {
@@ -110,9 +123,7 @@ final class Pops {
             List<Scored> popped = remove(call, key, row, highest, count);
             call.propagate(highest ? ZPOPMAX : ZPOPMIN, key, Numbers.bytes(popped.size()));
             call.changed(popped.size());
-            SortedSetCalls.Members members = new SortedSetCalls.Members(call, true, true);
-            popped.forEach(members::add);
-            return Reply.array(List.of(Reply.bulk(key), members.reply()));
+            return Reply.array(List.of(Reply.bulk(key), reply(popped, true)));
         }
     }
 
@@ -133,10 +144,13 @@ final class Pops {
 
     private static List<Scored> all(Call call, byte[] row, boolean highest) {
         long size = SortedSets.size(row);
+        HeapReservation heap = call.batch().needs().gather(size);
         List<Scored> all = new ArrayList<>((int) size);
         try (ScoredCursor members = SortedSets.byRank(call.batch(), row, 0, size - 1, highest)) {
             while (members.next()) {
-                all.add(members.current());
+                Scored member = members.current();
+                heap.add(member.end() - member.start());
+                all.add(member);
             }
         }
         return all;
