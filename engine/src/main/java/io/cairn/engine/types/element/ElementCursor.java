@@ -3,9 +3,8 @@ package io.cairn.engine.types.element;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.RowCursor;
-import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,9 +37,9 @@ public abstract sealed class ElementCursor implements AutoCloseable {
         return new OverTimed(new Packed(row, MetaRow.payloadStart(row)), nowMillis);
     }
 
-    /** A cursor that skips the elements whose names are in {@code hidden}. */
-    public static ElementCursor without(Set<ByteBuffer> hidden, ElementCursor all) {
-        return hidden.isEmpty() ? all : new Without(hidden, all);
+    /** A cursor that skips some elements of another. */
+    public static ElementCursor without(Predicate<Element> hidden, ElementCursor all) {
+        return new Without(hidden, all);
     }
 
     /** A cursor over elements that have already been read. */
@@ -136,10 +135,10 @@ public abstract sealed class ElementCursor implements AutoCloseable {
     }
 
     private static final class Without extends ElementCursor {
-        private final Set<ByteBuffer> hidden;
+        private final Predicate<Element> hidden;
         private final ElementCursor all;
 
-        Without(Set<ByteBuffer> hidden, ElementCursor all) {
+        Without(Predicate<Element> hidden, ElementCursor all) {
             this.hidden = hidden;
             this.all = all;
         }
@@ -147,19 +146,11 @@ public abstract sealed class ElementCursor implements AutoCloseable {
         @Override
         public boolean next() {
             while (all.next()) {
-                Element element = all.element();
-                if (!hidden.contains(name(element))) {
+                if (!hidden.test(all.element())) {
                     return true;
                 }
             }
             return false;
-        }
-
-        private static ByteBuffer name(Element element) {
-            int length = element.end() - element.start();
-            return length > LongMemberKey.HEAD_BYTES
-                    ? ByteBuffer.wrap(LongMemberKey.name(element.member()))
-                    : ByteBuffer.wrap(element.bytes(), element.start(), length);
         }
 
         @Override

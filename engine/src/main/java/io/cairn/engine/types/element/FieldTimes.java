@@ -2,6 +2,7 @@ package io.cairn.engine.types.element;
 
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
@@ -15,6 +16,7 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -229,17 +231,25 @@ public final class FieldTimes {
         }
     }
 
-    /** Returns the names of all expired fields. */
-    public static Set<ByteBuffer> allExpired(CommandBatch batch, long version, long nowMillis) {
+    /** Returns a test for expired fields. It keeps their names if they are few, and otherwise looks up each field. */
+    public static Predicate<Element> expired(CommandBatch batch, long version, long nowMillis) {
         Set<ByteBuffer> due = new HashSet<>();
+        long bytes = 0;
         try (RowCursor cursor = batch.rows()
                 .cursor(Family.SCORES, timesStart(version), byTime(version, nowMillis + 1, ElementRows.NOTHING))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
+                bytes += HeapReservation.CHUNK_BYTES + key.length;
+                if (bytes > LargeRows.THRESHOLD_BYTES) {
+                    return field -> {
+                        long dueMillis = of(batch, version, field.member());
+                        return dueMillis != NEVER && dueMillis <= nowMillis;
+                    };
+                }
                 due.add(ByteBuffer.wrap(key, FIELD_AT, key.length - FIELD_AT));
             }
         }
-        return due;
+        return field -> due.contains(ByteBuffer.wrap(LongMemberKey.name(field.member())));
     }
 
     /** Returns whether a by-field key and a ROWS key refer to the same field. */

@@ -11,11 +11,10 @@ import io.cairn.engine.types.element.ElementVisitor;
 import io.cairn.engine.types.element.FieldTimes;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.element.PackedFields;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -94,8 +93,9 @@ public final class Hashes {
     /** A cursor over all unexpired fields. */
     public static ElementCursor cursor(CommandBatch batch, byte[] row) {
         if (MetaRow.inRows(row)) {
-            ElementCursor all = cursorOverRows(batch, row);
-            return hides(batch, row) ? ElementCursor.without(due(batch, row), all) : all;
+            return hides(batch, row)
+                    ? ElementCursor.without(expired(batch, row), cursorOverRows(batch, row))
+                    : cursorOverRows(batch, row);
         }
         if (!PackedFields.is(row)) {
             return ElementCursor.packed(row, STRIDE);
@@ -126,8 +126,8 @@ public final class Hashes {
         return ElementCursor.of(FieldOrder.sorted(row, fields, field -> field));
     }
 
-    private static Set<ByteBuffer> due(CommandBatch batch, byte[] row) {
-        return FieldTimes.allExpired(batch, MetaRow.version(row), batch.nowMillis());
+    private static Predicate<Element> expired(CommandBatch batch, byte[] row) {
+        return FieldTimes.expired(batch, MetaRow.version(row), batch.nowMillis());
     }
 
     /** Returns the number of fields visible to reads. This requires a scan if some have expired. */

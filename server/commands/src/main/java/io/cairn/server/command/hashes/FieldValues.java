@@ -18,6 +18,7 @@ import io.cairn.server.command.Expiry;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Numbers;
+import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -248,7 +249,7 @@ final class FieldValues {
         long dueMillis = options.dueMillis;
         HashEdit hash = HashCalls.edit(call);
         Changes changes = new Changes();
-        List<Reply> replies = new ArrayList<>();
+        Parts replies = call.parts(0);
         for (int i = 0; i < options.fields; i++) {
             byte[] field = options.field(i);
             byte[] value = FieldExpiry.isVisible(call, hash, field) ? hash.get(field) : null;
@@ -276,14 +277,14 @@ final class FieldValues {
             }
             changes.log(call);
         }
-        return Reply.array(replies);
+        return Reply.array(replies.list());
     }
 
     private static Reply hgetdel(Call call) {
         HashEdit hash = HashCalls.edit(call);
         List<byte[]> fields = FieldExpiry.fields(call);
         Changes changes = new Changes();
-        List<Reply> replies = new ArrayList<>();
+        Parts replies = call.parts(0);
         for (byte[] field : fields) {
             byte[] value = FieldExpiry.isVisible(call, hash, field) ? hash.get(field) : null;
             replies.add(value == null ? Reply.NULL : Reply.bulk(value));
@@ -297,6 +298,6 @@ final class FieldValues {
             call.notifyTaken(Event.HASH, "hdel", call.arg(1));
             changes.log(call);
         }
-        return Reply.array(replies);
+        return Reply.array(replies.list());
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.types.RandomElements;
 import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
+import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
@@ -160,6 +161,9 @@ final class HashReads {
     }
 
     private static Reply value(Element element) {
+        if (element.end() - element.start() > LongMemberKey.HEAD_BYTES) {
+            return Reply.bulk(element.value()); // A slice would keep the rest of the long field on the heap.
+        }
         return new Reply.Bulk(element.valueBytes(), element.valueStart(), element.valueEnd());
     }
 }
