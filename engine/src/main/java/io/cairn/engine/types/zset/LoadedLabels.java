@@ -2,6 +2,7 @@ package io.cairn.engine.types.zset;
 
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.LongMemberKey;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -20,7 +21,7 @@ import java.util.TreeMap;
  * <p><i>Confined to the loading thread.</i>
  */
 final class LoadedLabels {
-    private static final long REMEMBERED_BYTES_MAX = 64 << 20;
+    private static final long REMEMBERED_BYTES_MAX = HeapLimit.LONG_MEMBERS.bytes();
 
     /** The members of one group and their labels. If {@code trimmed}, only the first and last are guaranteed. */
     private static final class Group {
