@@ -7,6 +7,7 @@ import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.sortedsets.SortedSetCommands;
 import io.cairn.server.command.sortedsets.SortedSetEffects;
@@ -51,6 +52,9 @@ final class Search {
         ASCENDING,
         DESCENDING
     }
+
+    /** The heap for the position and distance of a member that has been found. */
+    private static final long FOUND_BYTES = 64;
 
     private final Call call;
     private final Form form;
@@ -239,7 +243,7 @@ final class Search {
                 Point point = Point.ofScore(scored.score());
                 double meters = area.metersIfInside(point);
                 if (!Double.isNaN(meters)) {
-                    reservation.add(scored.end() - scored.start());
+                    reservation.add(FOUND_BYTES + scored.end() - scored.start());
                     found.add(new Found(scored, point, meters));
                     if (any && found.size() >= count) {
                         return false;
@@ -255,28 +259,30 @@ final class Search {
     }
 
     private Reply reply(List<Found> all) {
-        List<Reply> replies = new ArrayList<>(all.size());
+        if (!withDistances && !withHashes && !withCoordinates) {
+            return Reply.array(all.stream().map(Search::name).toList());
+        }
+        Parts replies = call.parts(0);
         for (Found found : all) {
-            Scored scored = found.scored();
-            Reply member = new Reply.Bulk(scored.bytes(), scored.start(), scored.end());
-            if (!withDistances && !withHashes && !withCoordinates) {
-                replies.add(member);
-                continue;
-            }
             List<Reply> fields = new ArrayList<>(4);
-            fields.add(member);
+            fields.add(name(found));
             if (withDistances) {
                 fields.add(Numerals.distance(inUnits(found)));
             }
             if (withHashes) {
-                fields.add(Reply.integer((long) scored.score()));
+                fields.add(Reply.integer((long) found.scored().score()));
             }
             if (withCoordinates) {
                 fields.add(Numerals.coordinates(found.point()));
             }
             replies.add(Reply.array(fields));
         }
-        return Reply.array(replies);
+        return Reply.array(replies.list());
+    }
+
+    private static Reply name(Found found) {
+        Scored scored = found.scored();
+        return new Reply.Bulk(scored.bytes(), scored.start(), scored.end());
     }
 
     /**
@@ -286,8 +292,9 @@ final class Search {
     private Reply store(byte[] into, List<Found> all) {
         List<Scored> members = new ArrayList<>(all.size());
         for (Found found : all) {
-            double score = storeDistances ? inUnits(found) : found.scored().score();
-            members.add(Scored.of(found.scored().member(), score));
+            Scored scored = found.scored();
+            members.add(
+                    storeDistances ? new Scored(scored.bytes(), scored.start(), scored.end(), inUnits(found)) : scored);
         }
         boolean replaces = call.batch().write(call.db(), into) != null;
         Reply reply =

@@ -2,6 +2,7 @@ package io.cairn.server.command.strings;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
@@ -26,13 +27,14 @@ final class Lcs {
     private final long[] upIsLonger;
     private int length;
 
-    private Lcs(byte[] a, byte[] b, boolean withPath) {
+    private Lcs(BatchNeeds needs, byte[] a, byte[] b, boolean withPath) {
         this.a = a;
         this.b = b;
         long cells = (a.length + 1L) * (b.length + 1L);
         if (withPath && cells > CELLS_MAX) {
             throw new CommandException("ERR Insufficient memory, failed allocating transient memory for LCS");
         }
+        needs.requireHeap(2L * Integer.BYTES * b.length + (withPath ? cells / Byte.SIZE : 0));
         upIsLonger = withPath ? new long[(int) (cells >>> 6) + 1] : new long[0];
         fill(withPath);
     }
@@ -93,7 +95,7 @@ final class Lcs {
         if (idx && len) {
             throw new CommandException("ERR If you want both the length and indexes, please just use IDX.");
         }
-        Lcs table = new Lcs(a, b, idx || !len);
+        Lcs table = new Lcs(call.batch().needs(), a, b, idx || !len);
         if (idx) {
             return new Reply.Pairs(List.of(
                     Reply.bulk("matches"),
