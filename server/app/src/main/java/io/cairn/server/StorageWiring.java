@@ -18,6 +18,7 @@ import io.cairn.server.info.MemoryBudgetInfo;
 import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.persistence.FirstStart;
 import io.cairn.server.persistence.Loading;
+import io.cairn.server.persistence.RestoreMark;
 import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replay.FileCommands;
 import io.cairn.server.replay.ReplicatedCommands;
@@ -53,6 +54,7 @@ final class StorageWiring {
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
         dump = new DumpFile(configuration, clock);
         EngineOptions options = settings.options().withClock(clock);
+        new RestoreMark(options.directory()).applyTo(configuration);
         options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
         engine = Engine.take(options, executor, steps);
         engine.context().admission().beginWiring();

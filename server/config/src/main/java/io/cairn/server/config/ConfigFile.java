@@ -268,9 +268,9 @@ public final class ConfigFile {
 
     private static void add(List<String> lines, Configuration configuration, Directive directive) {
         String value = configuration.text(directive);
-        boolean isOfCluster = directive.equals(Directives.REPLICAOF) && configuration.isYes(ClusterDirectives.ENABLED);
-        if (isOfCluster || (value.isEmpty() && directive.defaultValue().isEmpty())) {
-            return; // the value is in nodes.conf or is unset, so drop the line
+        boolean isAssigned = directive.equals(Directives.REPLICAOF) && configuration.hasAssignedRole();
+        if (isAssigned || (value.isEmpty() && directive.defaultValue().isEmpty())) {
+            return; // the value is in nodes.conf or group.conf, or is unset, so drop the line
         }
         for (String words : directive.lines(value)) {
             lines.add(directive.name() + " " + words);

@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -55,6 +56,7 @@ public final class Configuration {
     private volatile Consumer<String> password = value -> {};
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
+    private volatile BooleanSupplier hasJoinedGroup = () -> false;
 
     /** Creates a configuration with the default values. */
     public Configuration() {
@@ -204,6 +206,16 @@ public final class Configuration {
     /** Whether the server runs the cluster bus, as a node of a cluster or of a standalone group. */
     public boolean hasBus() {
         return isYes(ClusterDirectives.ENABLED) || isYes(GroupDirectives.ENABLED);
+    }
+
+    /** Sets what tells whether this node has joined its standalone group. */
+    public void hasJoinedGroup(BooleanSupplier source) {
+        hasJoinedGroup = source;
+    }
+
+    /** Whether a cluster or a standalone group assigns this node's role, and stores it in a file of its own. */
+    boolean hasAssignedRole() {
+        return isYes(ClusterDirectives.ENABLED) || hasJoinedGroup.getAsBoolean();
     }
 
     /** The value of a number or a memory size. */

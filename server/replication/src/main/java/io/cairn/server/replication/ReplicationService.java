@@ -26,6 +26,7 @@ import io.cairn.server.info.InfoSection;
 import io.cairn.server.net.ReplicationOrder;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.persistence.DumpFile;
+import io.cairn.server.persistence.RestoreMark;
 import io.cairn.server.pubsub.Broker;
 import io.cairn.server.replication.check.ReplicaChecks;
 import io.cairn.server.session.Sessions;
@@ -289,6 +290,7 @@ public final class ReplicationService implements AutoCloseable {
         if (!host.isEmpty()) {
             waiters.roleChanged();
             peers.add("former primary", host, ofPort);
+            new RestoreMark(engine.options().directory()).delete();
         }
         configuration.note(Directives.REPLICAOF, host.isEmpty() ? "" : host + " " + ofPort);
     }

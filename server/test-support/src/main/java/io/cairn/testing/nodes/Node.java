@@ -44,6 +44,7 @@ public final class Node extends Endpoint implements AutoCloseable {
     private List<String> wrapper = List.of();
     private final Map<String, String> environment = new HashMap<>();
     private boolean hasConfigFile;
+    private @Nullable Path givenFile;
     private volatile int[] groupPorts = {0, 0};
     private volatile Route route = new Route("127.0.0.1", port, busPort);
     private volatile @Nullable FaultyDisk disk;
@@ -129,6 +130,12 @@ public final class Node extends Endpoint implements AutoCloseable {
         return this;
     }
 
+    /** Starts from a file that the test maintains, also in this process. The other directives override it. */
+    public Node withFile(Path file) {
+        givenFile = file;
+        return this;
+    }
+
     /** Puts the data of a process on a {@link FaultyDisk}. Such a node may exit by itself. */
     public Node withFaultyDisk() throws IOException, InterruptedException {
         FaultyDisk faulty = new FaultyDisk(directory, home);
@@ -205,6 +212,9 @@ public final class Node extends Endpoint implements AutoCloseable {
             arguments.addAll(List.of("--cluster-port", "" + busPort));
         }
         Stream.of(program.defaults(), directives, List.of(more)).forEach(arguments::addAll);
+        if (givenFile != null) {
+            arguments.add(0, givenFile.toString());
+        }
         if (program.equals(Program.IN_PROCESS)) {
             server = RunningServer.start(clock, new CurrentObserver(), arguments.toArray(String[]::new));
             return;

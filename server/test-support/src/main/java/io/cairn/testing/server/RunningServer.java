@@ -89,7 +89,11 @@ public final class RunningServer implements AutoCloseable {
         args.addAll(List.of("--dir", directory.toString(), "--enable-debug-command", "yes", "--io-threads", "2"));
         args.addAll(List.of("--enable-protected-configs", "yes"));
         args.addAll(List.of("--min-free-disk-bytes", "0", "--disk-threads", "4"));
-        args.addAll(List.of(directives));
+        boolean hasFile = directives.length > 0 && !directives[0].startsWith("-");
+        args.addAll(List.of(directives).subList(hasFile ? 1 : 0, directives.length));
+        if (hasFile) {
+            args.add(0, directives[0]);
+        }
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, args.toArray(String[]::new));
         CountDownLatch shutdown = new CountDownLatch(1);

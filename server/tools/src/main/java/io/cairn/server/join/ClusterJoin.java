@@ -170,6 +170,10 @@ final class ClusterJoin {
         if (!node.hasSlots() && !node.followsOwner()) {
             follow(node, primaryOf(layout.shardOf(node.address())));
         }
+        if (isInUnwrittenQuorum(node)) {
+            node.address().call(login, "QUORUM", "LEAVE");
+            changes.accept(node.address() + " has left a quorum group that never had a write");
+        }
         if (!node.myself().isPrimary()
                 && (!node.info().text("master_link_status").equals("up")
                         || node.info().number("repl_may_have_lost_tail") == 1)) {
@@ -182,6 +186,14 @@ final class ClusterJoin {
                 throw new Pending(node.address() + " to forget " + other.id());
             }
         }
+    }
+
+    /** Empty nodes that follow each other because of an old {@code replicaof} form a quorum group of their own. */
+    private boolean isInUnwrittenQuorum(NodeView node) throws IOException {
+        return node.isGroup()
+                && node.info().text("link_refused_reason").contains("it is not in this node's quorum group")
+                && !node.hasData()
+                && !hasWritesAfter(node, 0);
     }
 
     /** Also repairs the links to nodes that have a new IP address, or have forgotten this one. */

@@ -61,7 +61,8 @@ final class GroupBootstrap {
         }
         NodeView seed = all.stream()
                 .filter(node -> !node.isStandby())
-                .min(Comparator.comparing((NodeView node) -> node.info().number("master_repl_offset") == 0))
+                .min(Comparator.comparing((NodeView node) -> !node.hasHistory())
+                        .thenComparing(node -> node.info().number("master_repl_offset") == 0))
                 .orElse(null);
         for (NodeView node : all) {
             if (seed == null || hasCopy(node)) {

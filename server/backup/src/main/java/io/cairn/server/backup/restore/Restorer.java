@@ -25,6 +25,7 @@ import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.storage.Prefetcher;
+import io.cairn.server.persistence.RestoreMark;
 import io.cairn.server.replay.FileCommands;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -149,8 +150,13 @@ public final class Restorer {
                 + plan.position());
         String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + mode + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what, steps)) {
+            RestoreMark mark = new RestoreMark(into.directory());
+            mark.delete(); // that of an interrupted attempt
             try {
                 fill(restore, plan);
+                if (!mode.equals(AS_REPLICA)) {
+                    mark.create();
+                }
                 return completion.complete(restore, plan);
             } catch (CorruptBackupException e) {
                 restore.discard();

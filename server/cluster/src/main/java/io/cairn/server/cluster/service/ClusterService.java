@@ -160,6 +160,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         Topology saved = control.topology();
         if (isGroup) {
             network.forGroup(groupBus);
+            configuration.hasJoinedGroup(() -> GroupBus.hasJoined(control.topology()));
         }
         if (!isGroup || GroupBus.hasJoined(saved)) {
             configuration.note(Directives.REPLICAOF, ""); // The configuration file may name a former primary.
