@@ -173,6 +173,7 @@ final class Expirer {
             }
             return !context.primary();
         } finally {
+            own.batch.close();
             expiredKeys.add(own.expiredKeys());
             expiredFields.add(own.expiredFields());
         }

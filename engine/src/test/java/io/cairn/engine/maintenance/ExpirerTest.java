@@ -10,14 +10,17 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -169,6 +172,21 @@ class ExpirerTest {
             batch.commit();
             expirer.runOnce();
             assertEquals(0, engine.keyspace().state().keys(0));
+        }
+    }
+
+    @Test
+    void deletingAllExpiredKeysCanBeRepeatedWithoutLimit() throws IOException {
+        try (Engine engine = open(true)) {
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
+            Expirer expirer = new Expirer(engine.context());
+            for (int i = 0; i < 2 * KeyspaceLock.OWNERS_MAX; i++) {
+                set(batch, "key", 10);
+                batch.commit();
+                clock.addAndGet(20);
+                assertTrue(expirer.deleteAll(Await.PATIENCE_MILLIS));
+                assertEquals(0, engine.keyspace().state().keys(0));
+            }
         }
     }
 }

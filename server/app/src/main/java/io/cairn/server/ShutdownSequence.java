@@ -79,14 +79,15 @@ final class ShutdownSequence {
     /** Hands this node's slots over to a replica, if the node is a primary in a cluster. */
     void failOver() {
         ClusterService cluster = parts.cluster();
-        if (cluster != null
-                && !resign()
-                && parts.engine().context().primary()
-                && Succession.name(
-                        cluster.control(),
-                        parts.replication().replication().feeds().all(),
-                        new CommittableBatch(parts.engine().context(), true))) {
+        if (cluster != null && !resign() && parts.engine().context().primary() && nameSuccessor(cluster)) {
             parts.replication().lastWrites().awaitOne();
+        }
+    }
+
+    private boolean nameSuccessor(ClusterService cluster) {
+        try (CommittableBatch batch = new CommittableBatch(parts.engine().context(), true)) {
+            return Succession.name(
+                    cluster.control(), parts.replication().replication().feeds().all(), batch);
         }
     }
 

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the owning thread.</i>
  */
-public final class CommittableBatch extends CommandBatch {
+public final class CommittableBatch extends CommandBatch implements AutoCloseable {
     /** A savepoint taken before a command, for {@link #rollback}. */
     public record Mark(
             long cycle,
@@ -43,6 +43,7 @@ public final class CommittableBatch extends CommandBatch {
     private final BatchCommit changes;
     private long replayedTo = -1;
     private long cycle;
+    private boolean isClosed;
 
     /**
      * Creates a batch for one thread. On event loops, which must not block, reads that need the disk throw
@@ -135,6 +136,19 @@ public final class CommittableBatch extends CommandBatch {
         if (access.isOpen()) {
             end();
             outcomes.failed(null);
+        }
+    }
+
+    /**
+     * Abandons the batch for good, and frees its ID. There are few IDs, so every batch that does not last as long as its
+     * context must be closed.
+     */
+    @Override
+    public void close() {
+        if (!isClosed) {
+            isClosed = true;
+            abandon();
+            context.keyspaceLock.releaseOwner(owner);
         }
     }
 

@@ -4,6 +4,7 @@ import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
+import java.util.BitSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -42,7 +43,8 @@ public final class KeyspaceLock {
     public static final int OWNERS_MAX = 255;
     private static final int GUESTS = 0;
 
-    private final AtomicInteger owners = new AtomicInteger();
+    private final AtomicInteger owners = new AtomicInteger(); // the highest ID so far
+    private final BitSet usedOwners = new BitSet(); // guarded by itself
 
     /** For each batch, the number of times it has entered or left. The count is odd while it is inside. */
     private final long[] entries = new long[(OWNERS_MAX + 1) * DISTANCE];
@@ -61,11 +63,22 @@ public final class KeyspaceLock {
 
     /** Allocates the ID of a new batch, from 1 to {@value #OWNERS_MAX}. */
     public int newOwner() {
-        int owner = owners.incrementAndGet();
-        if (owner > OWNERS_MAX) {
-            throw new IllegalStateException("more than " + OWNERS_MAX + " batches");
+        synchronized (usedOwners) {
+            int owner = usedOwners.nextClearBit(1);
+            if (owner > OWNERS_MAX) {
+                throw new IllegalStateException("more than " + OWNERS_MAX + " batches");
+            }
+            usedOwners.set(owner);
+            owners.set(Math.max(owners.get(), owner));
+            return owner;
         }
-        return owner;
+    }
+
+    /** Frees the ID of a batch that is outside. Its counter goes on, so no waiting thread mistakes the next batch for it. */
+    public void releaseOwner(int owner) {
+        synchronized (usedOwners) {
+            usedOwners.clear(owner);
+        }
     }
 
     // ---- shared

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.ArrayList;
@@ -153,5 +154,23 @@ final class KeyspaceLockTest {
         assertTrue(keyspaceLock.isExclusive());
         keyspaceLock.unlockExclusively();
         assertFalse(keyspaceLock.isExclusive());
+    }
+
+    @Test
+    void reusesAnIdWithoutProlongingTheWaitForItsFormerBatch() {
+        for (int i = 0; i < KeyspaceLock.OWNERS_MAX; i++) {
+            keyspaceLock.newOwner();
+        }
+        assertThrows(IllegalStateException.class, keyspaceLock::newOwner);
+        keyspaceLock.lockExclusively();
+        keyspaceLock.unlockExclusively();
+
+        keyspaceLock.enter(7);
+        BlockingBatch former = keyspaceLock.blockingBatch(7);
+        keyspaceLock.leave(7);
+        keyspaceLock.releaseOwner(7);
+        assertEquals(7, keyspaceLock.newOwner());
+        keyspaceLock.enter(7);
+        assertTrue(former.isOver());
     }
 }
