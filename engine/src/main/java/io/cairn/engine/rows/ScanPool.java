@@ -1,6 +1,7 @@
 package io.cairn.engine.rows;
 
-import java.util.function.IntSupplier;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The threads that read values ahead of the scans of all keys in one view. Their number follows the disk's latency.
@@ -11,20 +12,25 @@ public final class ScanPool implements AutoCloseable {
     /** On a volume with 3,000 operations per second, this many reads delay a client's read by less than 3 ms. */
     private static final int THREADS_BESIDE_CLIENTS = 8;
 
+    /** Finds the limits of a view. */
+    public interface Limits {
+        /** Returns a limit that excludes nothing, and is quick to find. */
+        ScanLimit initial();
+
+        /** Returns a limit with more threads, if excluding values allows that. It follows {@link #initial}, and may take long. */
+        ScanLimit refined(BooleanSupplier isCancelled);
+    }
+
     private final ElasticPool<Runnable> threads = new ElasticPool<>("scan-read", 0, () -> Runnable::run);
     private final DiskReads reads;
-    private final IntSupplier findMaxThreads;
-    private volatile int maxThreads;
+    private final Limits limits;
+    private volatile @Nullable ScanLimit limit;
     private volatile DiskReads clientReads = new DiskReads();
 
-    /**
-     * Creates a pool without threads.
-     *
-     * @param findMaxThreads returns the number of cursors that the view can afford at a time; it is called on first use
-     */
-    public ScanPool(DiskReads reads, IntSupplier findMaxThreads) {
+    /** Creates a pool without threads. */
+    public ScanPool(DiskReads reads, Limits limits) {
         this.reads = reads;
-        this.findMaxThreads = findMaxThreads;
+        this.limits = limits;
     }
 
     /** Makes the pool use few threads while the reads of a live store wait for the same slow disk. */
@@ -34,10 +40,23 @@ public final class ScanPool implements AutoCloseable {
 
     /** Returns the number of reads that should be in flight now. */
     public int concurrency() {
-        if (maxThreads == 0) {
-            maxThreads = findMaxThreads.getAsInt();
+        return Math.min(limit().threads(), clientReads.isSlowAndBusy() ? THREADS_BESIDE_CLIENTS : reads.concurrency());
+    }
+
+    /** Returns the limit that a task must respect if it starts now. */
+    public ScanLimit limit() {
+        ScanLimit known = limit;
+        return known == null ? findLimit() : known;
+    }
+
+    private synchronized ScanLimit findLimit() {
+        ScanLimit found = limit;
+        if (found == null) {
+            found = limits.initial();
+            limit = found;
+            threads.add(() -> limit = limits.refined(threads::isStopped), 1);
         }
-        return Math.min(maxThreads, clientReads.isSlowAndBusy() ? THREADS_BESIDE_CLIENTS : reads.concurrency());
+        return found;
     }
 
     /** Queues a task. It never runs if the pool is closed first. */

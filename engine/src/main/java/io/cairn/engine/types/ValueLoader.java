@@ -7,6 +7,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanLimit;
 import io.cairn.engine.types.element.LongMemberKey;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Copies into the heap the rows that {@link DataTypes#drain} will read. The values must have ascending versions, and
- * share one cursor per column family, so adjacent values need no seek.
+ * share one cursor per column family, so adjacent values need no seek. A cursor reads the row after a value too, so it ends
+ * before the next value that the {@link ScanLimit} excludes.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -27,13 +29,16 @@ final class ValueLoader implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ValueLoader.class);
 
     private final RowView view;
-    private final byte[] end;
+    private final ScanLimit limit;
+    private final long lastVersion;
     private final Map<Family, RowCursor> cursors = new EnumMap<>(Family.class);
     private long previousVersion = -1;
+    private long endVersion; // of the cursors
 
-    ValueLoader(RowView view, long lastVersion) {
+    ValueLoader(RowView view, ScanLimit limit, long lastVersion) {
         this.view = view;
-        this.end = SystemRows.versionStart(lastVersion + 1);
+        this.limit = limit;
+        this.lastVersion = lastVersion;
     }
 
     /**
@@ -47,6 +52,13 @@ final class ValueLoader implements AutoCloseable {
             close(); // two keys of an inconsistent store share rows, which the cursors have passed
         }
         previousVersion = version;
+        if (version >= endVersion) {
+            close();
+            endVersion = Math.min(lastVersion + 1, limit.nextExcluded(version));
+            if (version == endVersion) {
+                return view;
+            }
+        }
         try {
             if (DataTypes.count(row) == 0) {
                 return view; // for an empty stream, a seek would skip the tombstones of all the empty ones after it
@@ -86,7 +98,7 @@ final class ValueLoader implements AutoCloseable {
     private RowCursor cursorAt(Family family, byte[] from) {
         RowCursor cursor = cursors.get(family);
         if (cursor == null) {
-            cursor = view.cursor(family, from, end, ReadOptions.PREFETCH);
+            cursor = view.cursor(family, from, SystemRows.versionStart(endVersion), ReadOptions.PREFETCH);
             cursors.put(family, cursor);
             cursor.seekToFirst();
         } else if (isBefore(cursor, from)) {

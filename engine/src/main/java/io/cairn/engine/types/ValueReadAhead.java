@@ -3,6 +3,7 @@ package io.cairn.engine.types;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanLimit;
 import io.cairn.engine.rows.ScanPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayDeque;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -213,9 +215,10 @@ public final class ValueReadAhead implements AutoCloseable {
                 return;
             }
             isLoaded = true;
+            ScanLimit limit = Objects.requireNonNull(view.scanPool()).limit();
             inRows.sort(Comparator.comparingLong(Key::version));
             try (ValueLoader loader =
-                    new ValueLoader(view, inRows.get(inRows.size() - 1).version())) {
+                    new ValueLoader(view, limit, inRows.get(inRows.size() - 1).version())) {
                 for (Key key : inRows) {
                     if (isClosed) {
                         return;

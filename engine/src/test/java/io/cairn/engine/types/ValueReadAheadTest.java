@@ -17,6 +17,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.ScanLimit;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -24,9 +25,11 @@ import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -189,6 +192,34 @@ final class ValueReadAheadTest {
         try (ValueReadAhead ahead = new ValueReadAhead(view, keys.iterator()::next)) {
             keys.forEach(key -> assertEquals(key, ahead.next()));
             assertThrows(NoSuchElementException.class, ahead::next);
+        }
+    }
+
+    @Test
+    void noCursorReachesAnExcludedValue() throws IOException {
+        fill(new Random(5));
+        keys.removeIf(key -> !MetaRow.inRows(key.row()));
+        keys.sort(Comparator.comparingLong(key -> MetaRow.version(key.row())));
+        long[] versions =
+                keys.stream().mapToLong(key -> MetaRow.version(key.row())).toArray();
+        ScanLimit limit = new ScanLimit(1, versions[0], versions[5], versions[6], versions[20]);
+        RowView watched = (RowView) Proxy.newProxyInstance(
+                RowView.class.getClassLoader(), new Class<?>[] {RowView.class}, (proxy, method, arguments) -> {
+                    if (method.getName().equals("cursor") && arguments[3] == ReadOptions.PREFETCH) {
+                        long from = ByteBuffer.wrap((byte[]) arguments[1]).getLong();
+                        long to = ByteBuffer.wrap((byte[]) arguments[2]).getLong();
+                        assertTrue(to <= limit.nextExcluded(from), from + " to " + to);
+                    }
+                    return method.invoke(view, arguments);
+                });
+        keys.remove(20); // it belongs to another batch
+        try (ValueLoader loader = new ValueLoader(watched, limit, versions[versions.length - 1])) {
+            for (ValueReadAhead.Key key : keys) {
+                long version = MetaRow.version(key.row());
+                RowView loaded = loader.load(key.row(), length -> true);
+                assertEquals(limit.nextExcluded(version) != version, loaded instanceof LoadedRows);
+                assertEquals(drained(key, view), drained(key, loaded));
+            }
         }
     }
 }

@@ -10,6 +10,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.function.BiPredicate;
 import java.util.zip.CRC32C;
 import org.rocksdb.CompressionType;
 
@@ -86,6 +87,32 @@ final class BlobFile {
             require(isIntact(footer, 28) && count > 0, "footer is corrupt or missing", end);
             return new Contents(count, Math.max(1, (long) (expansion(file) * end / count)));
         }
+    }
+
+    /**
+     * Reports the version in the key of each value, and the value's uncompressed size, for as long as the visitor returns true.
+     * Returns whether it has reached the end.
+     */
+    static boolean list(Path file, BiPredicate<Long, Long> visitor) throws IOException {
+        long end = Files.size(file) - FOOTER_BYTES;
+        try (InputStream in = Files.newInputStream(file)) {
+            boolean isCompressed = read(in, HEADER_BYTES).get(COMPRESSION_OFFSET) != 0;
+            for (long at = HEADER_BYTES; at < end; ) {
+                ByteBuffer header = read(in, RECORD_HEADER_BYTES);
+                require(isIntact(header, 24), "blob header fails its checksum", at);
+                long keyBytes = header.getLong(0);
+                long storedBytes = header.getLong(8);
+                long version = read(in, Long.BYTES).order(ByteOrder.BIG_ENDIAN).getLong();
+                in.skipNBytes(keyBytes - Long.BYTES);
+                ByteBuffer start = read(in, VARINT_BYTES);
+                if (!visitor.test(version, isCompressed ? varint(start) : storedBytes)) {
+                    return false;
+                }
+                in.skipNBytes(storedBytes - VARINT_BYTES);
+                at += RECORD_HEADER_BYTES + keyBytes + storedBytes;
+            }
+        }
+        return true;
     }
 
     /** The uncompressed size of the first values divided by their stored size. A compressed value starts with the former. */
