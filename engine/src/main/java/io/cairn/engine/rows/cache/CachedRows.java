@@ -12,6 +12,9 @@ import java.util.Map;
 public final class CachedRows implements AutoCloseable {
     private static final RowCache.Kind[] KINDS = RowCache.Kind.values();
 
+    /** The rest is for the index, and for outdated records that have yet to be swept. */
+    private static final double NEARLY_FULL_SHARE = 0.55;
+
     private final long maxBytes;
     private final CacheMemory memory;
     private final RowRing ring;
@@ -49,6 +52,11 @@ public final class CachedRows implements AutoCloseable {
     /** The size to which the cache can currently grow. */
     public long capacityBytes() {
         return Math.min(maxBytes, memory.limitBytes());
+    }
+
+    /** Whether live rows take so much of the capacity that further ones soon evict them. */
+    public boolean isNearlyFull() {
+        return ring.liveBytes() > capacityBytes() * NEARLY_FULL_SHARE;
     }
 
     /** Records whether all rows of the store fit into the cache, which then takes every value that is written. */

@@ -347,6 +347,16 @@ final class RowRing {
 
     // ---- statistics
 
+    /** The size of all records that are not outdated. Takes the lock. */
+    long liveBytes() {
+        lock.lock();
+        try {
+            return Arrays.stream(liveBytes).sum();
+        } finally {
+            lock.unlock();
+        }
+    }
+
     /** Adds the statistics of one kind. Memory that holds no live record counts as that of the first kind. */
     void stats(int kind, String name, Map<String, Long> stats) {
         long bytes = (long) log.segments() * RowLog.SEGMENT_BYTES + index.bytes();

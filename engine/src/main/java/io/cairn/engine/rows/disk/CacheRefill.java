@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.KeyRanges;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.heap.HeapLimit;
@@ -47,9 +48,6 @@ final class CacheRefill {
     /** The period grows by a millisecond per this many cached rows, so that saving takes 1 % of the time at most. */
     private static final int ROWS_PER_MILLI = 100;
 
-    /** What a cached row needs beyond its size on disk. */
-    private static final int ROW_OVERHEAD_BYTES = 48;
-
     /** A refill is short, which means a few seconds, up to this many stored rows and bytes, including outdated ones. */
     private static final long SHORT_ROWS = 10_000_000;
 
@@ -60,6 +58,7 @@ final class CacheRefill {
     private final Function<Predicate<Family>, CacheWarmer> warmers;
     private final CollectionQueue collections = new CollectionQueue(HeapLimit.heapBytes());
     private final Path hint;
+    private final CacheFit fit;
     private volatile @Nullable Thread thread;
     private volatile int scanThreads = WarmupPace.THREADS;
     private long lastSaveMillis = Long.MIN_VALUE;
@@ -67,12 +66,14 @@ final class CacheRefill {
     /** @param warmers creates a warmer, given the column families whose scans are dispensable at any moment */
     CacheRefill(
             RocksDatabase database,
+            CompressionStatistics compression,
             Path directory,
             CachedRows cache,
             Function<Predicate<Family>, CacheWarmer> warmers) {
         this.database = database;
         this.hint = directory.resolve("HOT_ROWS");
         this.cache = cache;
+        this.fit = new CacheFit(database, compression, cache, Files.exists(hint));
         this.warmers = warmers;
     }
 
@@ -115,9 +116,9 @@ final class CacheRefill {
         try {
             prepare(warmer);
             loader = started(() -> loadCollections(warmer, elements));
-            boolean withValues = fits(Family.META, Family.VALUES);
+            boolean withValues = fit.fits(Family.META, Family.VALUES);
             Consumer<byte[]> found = row -> collections.add(versionOfElements.applyAsLong(row));
-            if (fits(Family.META)) {
+            if (fit.fits(Family.META)) {
                 scan(Family.META, (from, to) -> warmer.keys(from, to, keys, withValues, found));
             }
         } finally {
@@ -144,7 +145,7 @@ final class CacheRefill {
 
     /** Loads collections until the cache is full. */
     private void loadCollections(CacheWarmer warmer, RowCache elements) {
-        for (boolean hasRoom = fits(Family.ROWS); hasRoom; ) {
+        for (boolean hasRoom = fit.fits(Family.ROWS); hasRoom; ) {
             long version = collections.take();
             hasRoom = version != CollectionQueue.END
                     && elements.complete(
@@ -166,18 +167,9 @@ final class CacheRefill {
                 && database.fileBytes() <= SHORT_BYTES;
     }
 
-    /** Whether all keys, values and elements fit into the cache, by RocksDB's estimate of their size. */
+    /** Whether all keys, values and elements fit into the cache. */
     boolean fitsCompletely() {
-        return fits(Family.META, Family.VALUES, Family.ROWS);
-    }
-
-    private boolean fits(Family... families) {
-        long bytes = 0;
-        for (Family family : families) {
-            bytes += database.bytes(family);
-            bytes += family == Family.VALUES ? 0 : ROW_OVERHEAD_BYTES * database.estimatedRows(family);
-        }
-        return bytes <= cache.capacityBytes();
+        return fit.fitsCompletely();
     }
 
     private void warmHotRows(CacheWarmer warmer) {

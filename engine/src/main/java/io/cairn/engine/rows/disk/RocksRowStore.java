@@ -106,6 +106,7 @@ public final class RocksRowStore implements DiskStore {
         KeyFilter keys = new KeyFilter(directory, files.flushId());
         // Before the write buffer exists, which may flush rows from the journal at once.
         keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
+        this.compression = new CompressionStatistics(database, directory);
         this.target = new FlushTarget(
                 files,
                 keys,
@@ -115,13 +116,12 @@ public final class RocksRowStore implements DiskStore {
                 backgroundErrors,
                 options.pool(),
                 cacheUpdates,
-                new ScoreBlockLoader(database, readPool));
+                new ScoreBlockLoader(database, compression, readPool));
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
         this.idle = new IdleCompactor(database, writer, buffer, options);
         this.tables = new TableSizes(directory);
-        this.compression = new CompressionStatistics(database, directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
-        this.caches = new StoreCaches(database, buffer, stored, directory, options, writing);
+        this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
         this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
         this.reader = new RowReader(database, buffer, stored, caches, options);
     }

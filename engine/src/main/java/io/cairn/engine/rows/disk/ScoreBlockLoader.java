@@ -8,6 +8,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.SortedRun;
 import io.cairn.engine.rows.buffer.Table;
+import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.util.ArrayList;
@@ -34,12 +35,17 @@ final class ScoreBlockLoader {
     /** The divisor of the block cache size that limits the compressed size of the column family. */
     private static final int CACHE_SHARE = 8;
 
+    /** The same for its uncompressed size, which is what the cache holds. */
+    private static final int RAW_CACHE_SHARE = 2;
+
     private final RocksDatabase database;
+    private final CompressionStatistics compression;
     private final ReadPool pool;
     private final AtomicBoolean isLoading = new AtomicBoolean();
 
-    ScoreBlockLoader(RocksDatabase database, ReadPool pool) {
+    ScoreBlockLoader(RocksDatabase database, CompressionStatistics compression, ReadPool pool) {
         this.database = database;
+        this.compression = compression;
         this.pool = pool;
     }
 
@@ -56,7 +62,9 @@ final class ScoreBlockLoader {
         RocksOptions options = database.tuning().options();
         if (scores.size() < MIN_ROWS
                 || isLoading.get()
-                || Math.max(scores.bytes(), database.bytes(Family.SCORES)) > options.blockCacheBytes() / CACHE_SHARE) {
+                || Math.max(scores.bytes(), database.bytes(Family.SCORES)) > options.blockCacheBytes() / CACHE_SHARE
+                || database.fileBytes(Family.SCORES) * compression.expansion(Family.SCORES) * RAW_CACHE_SHARE
+                        > options.blockCacheBytes()) {
             return;
         }
         List<byte[]> keys = sample(scores.sorted(List.of()), options.blockBytes() / 2);

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.cache.CommitListener;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.heap.HeapLimit;
@@ -54,6 +55,7 @@ final class StoreCaches {
     /** @param writing the lock that every commit holds */
     StoreCaches(
             RocksDatabase database,
+            CompressionStatistics compression,
             WriteBuffer buffer,
             StoredRows stored,
             Path directory,
@@ -72,7 +74,7 @@ final class StoreCaches {
                 buffer,
                 writing,
                 new WarmupPace(database, isDispensable));
-        this.refill = rows == null ? null : new CacheRefill(database, directory, rows, warmers);
+        this.refill = rows == null ? null : new CacheRefill(database, compression, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
         this.rowCaches = present(metas, elements, nodes);
     }

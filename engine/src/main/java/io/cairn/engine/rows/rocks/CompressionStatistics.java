@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CompressionRatios;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,9 +43,7 @@ public final class CompressionStatistics {
         int count = 0;
         long rawBytes = 0;
         for (Family family : Family.values()) {
-            FamilyFiles files =
-                    families.getOrDefault(family, FamilyFiles.UNKNOWN).updated(database, family);
-            families.put(family, files);
+            FamilyFiles files = files(family);
             count += files.files().size();
             rawBytes += files.sum(FamilyFiles.Sst::rawBytes);
             double ofLastLevel = ratio(
@@ -56,6 +55,26 @@ public final class CompressionStatistics {
         long blobBytes = database.blobBytes(Family.ROWS);
         double ofBlobs = blobBytes > 0 ? blobRatio() : 1;
         return new CompressionRatios(ratios, ofBlobs, count, rawBytes + (long) (blobBytes / ofBlobs));
+    }
+
+    /** The size of a column family's rows divided by that of its files. A corrupt file leaves the last result in effect. */
+    public synchronized double expansion(Family family) {
+        FamilyFiles files;
+        try {
+            files = files(family);
+        } catch (CorruptStoreException e) {
+            LOG.debug("cannot read the properties of a file; a read of its rows reports the error", e);
+            files = families.getOrDefault(family, FamilyFiles.UNKNOWN);
+        }
+        long rawBlobBytes = files.blobBytes() > 0 ? (long) (files.blobBytes() / blobRatio()) : 0;
+        long bytes = files.sum(FamilyFiles.Sst::bytes) + files.blobBytes();
+        return bytes == 0 ? 1 : (double) (files.sum(FamilyFiles.Sst::rawBytes) + rawBlobBytes) / bytes;
+    }
+
+    private FamilyFiles files(Family family) {
+        FamilyFiles files = families.getOrDefault(family, FamilyFiles.UNKNOWN).updated(database, family);
+        families.put(family, files);
+        return files;
     }
 
     private static double ratio(long bytes, long rawBytes) {

@@ -333,10 +333,12 @@ public final class RocksDatabase {
 
     /** The total size of the {@link #files}. */
     public long fileBytes() {
-        return Stream.of(Family.values())
-                .mapToLong(family -> property(family, "rocksdb.live-sst-files-size")
-                        + property(family, "rocksdb.live-blob-file-size"))
-                .sum();
+        return Stream.of(Family.values()).mapToLong(this::fileBytes).sum();
+    }
+
+    /** The size of a column family's SST and blob files, including outdated rows. */
+    public long fileBytes(Family family) {
+        return property(family, "rocksdb.live-sst-files-size") + blobBytes(family);
     }
 
     /** The current targets of a column family. */
@@ -615,7 +617,7 @@ public final class RocksDatabase {
         return property[0];
     }
 
-    /** The approximate size of a column family's live data on disk, after compression. */
+    /** The approximate size of a column family's live data on disk, after compression and without files that overlap others. */
     public long bytes(Family family) {
         return property(family, "rocksdb.estimate-live-data-size") + blobBytes(family);
     }

@@ -314,7 +314,8 @@ public final class SstIngester {
     }
 
     private boolean fitsPageCache() throws RocksDBException {
-        long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size");
+        long storeBytes = database.db().getAggregatedLongProperty("rocksdb.live-sst-files-size")
+                + database.db().getAggregatedLongProperty("rocksdb.live-blob-file-size");
         return !database.tuning().databaseOptions().useDirectReads()
                 && storeBytes <= MachineMemory.read().limitBytes() / CACHED_SHARE;
     }

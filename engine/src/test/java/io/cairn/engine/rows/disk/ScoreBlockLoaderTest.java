@@ -3,6 +3,7 @@ package io.cairn.engine.rows.disk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -13,6 +14,7 @@ import io.cairn.testing.peer.Await;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -37,9 +39,13 @@ final class ScoreBlockLoaderTest {
 
     /** Flushes random scores of one sorted set, and waits for the loader. */
     private void flush(int rows) throws Exception {
+        flush(rows, 20);
+    }
+
+    private void flush(int rows, int keyBytes) throws Exception {
         RowBatch batch = store.newBatch();
         for (int i = 0; i < rows; i++) {
-            byte[] key = ByteBuffer.allocate(20)
+            byte[] key = ByteBuffer.allocate(keyBytes)
                     .putLong(1)
                     .putLong(random.nextLong() >>> 1)
                     .putInt(random.nextInt())
@@ -74,5 +80,19 @@ final class ScoreBlockLoaderTest {
     void leavesASmallFlushToItsReaders() throws Exception {
         flush(ScoreBlockLoader.MIN_ROWS / 2);
         assertThrows(WouldBlockException.class, this::rowsInMemory);
+    }
+
+    @Test
+    void doesNotLoadScoresThatFitOnlyWhileTheyAreCompressed() throws Exception {
+        flush(2000, 3000);
+        AtomicInteger reads = new AtomicInteger();
+        DiskReads.injectFaults(
+                mode -> reads.addAndGet(Thread.currentThread().getName().startsWith("read-") ? 1 : 0));
+        try {
+            flush(ScoreBlockLoader.MIN_ROWS);
+        } finally {
+            DiskReads.injectFaults(null);
+        }
+        assertEquals(0, reads.get());
     }
 }
