@@ -3,6 +3,7 @@ package io.cairn.engine.rows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link RowBatch} that keeps a list of changes per column family. Keys and rows are referenced, not copied.
@@ -26,6 +27,8 @@ public final class BatchRows implements RowBatch {
     private final RowChanges[] changes = new RowChanges[FAMILIES.length];
     private long bytes;
     private boolean awaitsRowCache;
+    private boolean isWritten;
+    private @Nullable Spill spill;
 
     /** Creates a batch without a size limit that keeps values in META. */
     public BatchRows() {
@@ -144,6 +147,32 @@ public final class BatchRows implements RowBatch {
     /** Sets {@link #awaitsRowCache()}. */
     public void awaitsRowCache(boolean awaits) {
         awaitsRowCache = awaits;
+        isWritten = true;
+    }
+
+    /** Whether the store has written this batch. */
+    public boolean isWritten() {
+        return isWritten;
+    }
+
+    /** Discards the changes of all column families but SYSTEM, after a {@link Spill} has taken them. */
+    public void keepOnlySystem() {
+        bytes = 0;
+        for (Family family : FAMILIES) {
+            if (family != Family.SYSTEM) {
+                changes[family.ordinal()] = of(family).cleared(INITIAL);
+            }
+        }
+    }
+
+    /** The spill that has the other rows of this batch, or null. */
+    public @Nullable Spill spill() {
+        return spill;
+    }
+
+    /** Sets {@link #spill()}. */
+    public void spill(Spill rows) {
+        spill = rows;
     }
 
     /** The changes to one column family. */
@@ -190,6 +219,8 @@ public final class BatchRows implements RowBatch {
         bytes = 0;
         begun.clear();
         ended.clear();
+        isWritten = false;
+        spill = null;
         for (int i = 0; i < changes.length; i++) {
             changes[i] = changes[i].cleared(INITIAL);
         }

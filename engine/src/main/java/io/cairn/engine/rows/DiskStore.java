@@ -31,6 +31,17 @@ public interface DiskStore extends RowStore {
     /** Completes {@link #writeExceptRowCache}. Call it after a failure too; it does nothing if no row was written. */
     void updateRowCache(RowBatch batch);
 
+    /** Creates a place for the changes of a batch that do not fit into the heap. The caller must close it. */
+    Spill newSpill();
+
+    /**
+     * Writes a batch together with a spill. It waits for the disk before and after {@code commit}, but not within it. The
+     * caller must keep readers from the spilled rows of ROWS and SCORES until it returns, and writers from all of them.
+     *
+     * @param commit writes the batch, which must change a row of SYSTEM
+     */
+    void commit(Spill spill, RowBatch batch, Runnable commit);
+
     /** Whether the rows were too large for the row cache when that was last checked, which is about once per second. */
     boolean exceedsRowCache();
 

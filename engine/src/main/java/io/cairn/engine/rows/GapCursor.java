@@ -155,7 +155,7 @@ public final class GapCursor implements RowCursor {
                     byte[] found = older.key();
                     newerRow = newer.find(found);
                     canStep = true;
-                    if (newerRow == RowChanges.DELETED) {
+                    if (newerRow == null ? older.isTombstone() : newerRow == RowChanges.DELETED) {
                         position = forward ? RowCursor.successor(found) : found;
                         skipped++;
                         gaps.countSkippedRow();

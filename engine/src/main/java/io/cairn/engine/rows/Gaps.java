@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -169,23 +170,36 @@ public final class Gaps {
      * Removes rows that have entered the layer from the gaps. Of a gap that receives rows, only the parts before the
      * first row and after the last one remain. A row with a negative length is a deletion.
      */
+    public void split(RowCursor rows) {
+        split(from -> firstRow(rows, from), to -> afterLastRow(rows, to));
+    }
+
+    /** Like {@link #split(RowCursor)}, for rows that may be anywhere in a range. Null stands for no rows. */
+    public void split(@Nullable RowRange rows) {
+        if (rows != null) {
+            split(
+                    from -> compare(from, rows.to()) < 0 ? max(from, rows.from()) : END,
+                    to -> compare(rows.from(), to) < 0 ? min(to, rows.to()) : new byte[0]);
+        }
+    }
+
     @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock
-    public synchronized void split(RowCursor rows) {
+    private synchronized void split(UnaryOperator<byte[]> firstRow, UnaryOperator<byte[]> afterLastRow) {
         version++;
         try {
             for (Search search : searches) {
                 if (search.forward) {
-                    search.to = min(search.to, firstRow(rows, search.from));
+                    search.to = min(search.to, firstRow.apply(search.from));
                 } else {
-                    search.from = max(search.from, afterLastRow(rows, search.to));
+                    search.from = max(search.from, afterLastRow.apply(search.to));
                 }
             }
             for (Gap gap = nearest(new byte[0], true); gap != null; ) {
-                byte[] first = firstRow(rows, gap.from);
+                byte[] first = firstRow.apply(gap.from);
                 if (compare(first, gap.to) < 0) {
                     remove(gap.from, gap.to);
                     add(gap.from, first);
-                    add(afterLastRow(rows, gap.to), gap.to);
+                    add(afterLastRow.apply(gap.to), gap.to);
                 }
                 gap = nearest(max(first, gap.to), true);
             }

@@ -29,6 +29,7 @@ public final class MergedCursor implements RowCursor {
 
     private final Layer[] layers;
     private final RowCursor store;
+    private boolean keepsTombstones;
     private boolean forward = true;
     private byte @Nullable [] key;
 
@@ -42,6 +43,13 @@ public final class MergedCursor implements RowCursor {
         all.add(new Layer(store));
         this.layers = all.toArray(Layer[]::new);
         this.store = store;
+    }
+
+    /** Merges a layer over a store cursor for a {@link GapCursor}, which skips the deletions itself to record them. */
+    public static RowCursor withTombstones(RowCursor above, RowCursor store) {
+        MergedCursor merged = new MergedCursor(List.of(above), store);
+        merged.keepsTombstones = true;
+        return merged;
     }
 
     // ---- movement
@@ -121,7 +129,7 @@ public final class MergedCursor implements RowCursor {
             }
             key = nearestKey;
             row = nearest == null || nearest.rows == store ? null : nearest.rows.value();
-            if (nearestKey == null || row != RowChanges.DELETED) {
+            if (nearestKey == null || row != RowChanges.DELETED || keepsTombstones) {
                 return;
             }
             advance(nearestKey);
@@ -172,6 +180,11 @@ public final class MergedCursor implements RowCursor {
     public int valueBytes() {
         byte[] own = row;
         return own == null ? store.valueBytes() : own.length;
+    }
+
+    @Override
+    public boolean isTombstone() {
+        return row == RowChanges.DELETED;
     }
 
     @Override

@@ -88,6 +88,11 @@ public interface RowCursor extends AutoCloseable {
         return value().length;
     }
 
+    /** Whether the current row is a deletion. Only {@link MergedCursor#withTombstones} reports those. */
+    default boolean isTombstone() {
+        return false;
+    }
+
     /** The first {@code bytes} bytes of the current value, which must not be shorter. The rest need not be copied. */
     default byte[] valuePrefix(int bytes) {
         return Arrays.copyOf(value(), bytes);

@@ -1,5 +1,8 @@
 package io.cairn.engine.rows;
 
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A range of keys in one column family.
  *
@@ -8,4 +11,19 @@ package io.cairn.engine.rows;
  * @param from the start key, inclusive
  * @param to the end key, exclusive
  */
-public record RowRange(Family family, byte[] from, byte[] to) {}
+public record RowRange(Family family, byte[] from, byte[] to) {
+    /** Returns the smallest range that contains a key and an earlier range, if there is one. */
+    public static RowRange including(@Nullable RowRange range, Family family, byte[] key) {
+        if (range == null) {
+            return new RowRange(family, key, RowCursor.successor(key));
+        }
+        return range.contains(key)
+                ? range
+                : new RowRange(family, Gaps.min(range.from, key), Gaps.max(range.to, RowCursor.successor(key)));
+    }
+
+    /** Whether a key lies within this range. */
+    public boolean contains(byte[] key) {
+        return Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) < 0;
+    }
+}

@@ -40,7 +40,7 @@ public final class RowModel {
         return new TreeMap[FAMILIES.length];
     }
 
-    RowModel copy() {
+    public RowModel copy() {
         RowModel copy = new RowModel();
         for (int i = 0; i < families.length; i++) {
             copy.families[i].putAll(families[i]);

@@ -51,6 +51,11 @@ public final class Journal {
      * @param dueNanos the earliest time at which it is written
      */
     record Frame(long number, Records of, List<ByteBuffer> parts, long dueNanos) {
+        /** Whether the journal leaves this frame out. A frame without parts stands for rows that are in a spill. */
+        boolean isOmitted() {
+            return parts.isEmpty() || bytes() > FRAME_BYTES_MAX;
+        }
+
         long bytes() {
             return parts.stream().mapToLong(ByteBuffer::remaining).sum();
         }
@@ -166,7 +171,7 @@ public final class Journal {
                 file = FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
             }
             FileChannel out = file;
-            if (out != null && frame.bytes() <= FRAME_BYTES_MAX) {
+            if (out != null && !frame.isOmitted()) {
                 files.put(files.lastKey(), frame.number());
                 write(out, frame);
                 isFailing = false;

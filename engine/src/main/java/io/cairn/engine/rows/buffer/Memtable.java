@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.Spill;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,6 +28,8 @@ public final class Memtable {
     private final long bytesMax;
     private final Table[] tables = new Table[FAMILIES.length];
     private final List<RowRange> dropped = new ArrayList<>();
+    private volatile @Nullable Spill spill;
+    private volatile boolean isSpillRetired;
 
     /** The last {@link Journal} frame that belongs to this memtable. */
     long lastFrame;
@@ -46,6 +49,25 @@ public final class Memtable {
     /** The ranges whose rows are deleted by the flush, including rows in this memtable. */
     public List<RowRange> dropped() {
         return dropped;
+    }
+
+    /** The rows of the last batch if it has spilled them, or null. They are newer than those of the tables. */
+    public @Nullable Spill spill() {
+        return spill;
+    }
+
+    /** Retains the {@link #spill} for a reader. Returns false after the flush, when the whole memtable must be ignored. */
+    boolean retain(Spill own) {
+        return !isSpillRetired && own.retain();
+    }
+
+    /** Releases the {@link #spill}, if there is one. */
+    synchronized void retireSpill() {
+        Spill own = spill;
+        if (own != null && !isSpillRetired) {
+            isSpillRetired = true;
+            own.close();
+        }
     }
 
     /** The frame number to pass to {@link WriteBuffer} at the next start if this is the last flushed memtable. */
@@ -69,6 +91,10 @@ public final class Memtable {
             if (table.family() != Family.VALUES) {
                 table.put(batch.of(table.family()), table.family() == Family.META ? inMeta : Table.LongRows.COMPLETE);
             }
+        }
+        Spill last = batch.spill();
+        if (last != null && last.retain()) {
+            spill = last;
         }
     }
 

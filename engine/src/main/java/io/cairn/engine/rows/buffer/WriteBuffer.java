@@ -7,6 +7,7 @@ import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Writes go to the <i>active</i> {@link Memtable}. When it is full it is <i>frozen</i>, and the
  *       {@code rows-flush} thread flushes it atomically while the next one fills. A crash therefore loses only complete
  *       batches, newest first.
+ *   <li>A batch with a {@link Spill} is the last one of its memtable, which is frozen at once.
  *   <li>Readers check both memtables before RocksDB. A memtable is released only after RocksDB has its rows.
  *   <li>Every few megabytes, or after 100 ms, the {@code rows-journal} thread copies new records to the
  *       {@link Journal}. Long rows wait for another 250 ms.
@@ -178,6 +180,18 @@ public final class WriteBuffer {
     }
 
     private byte @Nullable [] find(Memtable memtable, Family family, int hash, int namespace, byte[] key) {
+        Spill spill = memtable.spill();
+        if (spill != null) {
+            if (!memtable.retain(spill)) {
+                return null;
+            }
+            try (spill) {
+                byte[] spilled = find(spill, family, family.fullKey(namespace, key));
+                if (spilled != null) {
+                    return spilled;
+                }
+            }
+        }
         byte[] row = memtable.table(family).find(hash, namespace, key);
         if (family != Family.META) {
             return row;
@@ -190,6 +204,13 @@ public final class WriteBuffer {
         return value == null || value == RowChanges.DELETED ? row : value;
     }
 
+    private static byte @Nullable [] find(Spill spill, Family family, byte[] key) {
+        byte[] row = spill.find(family, key);
+        byte[] value =
+                family == Family.META && row != null && SplitRow.isHead(row) ? spill.find(Family.VALUES, key) : null;
+        return value == null ? row : value;
+    }
+
     /** Returns false only if {@link #find} would return null for every key in META with this hash. */
     public boolean mayContainKey(int hash) {
         Memtables now = memtables;
@@ -199,7 +220,8 @@ public final class WriteBuffer {
 
     private static boolean mayContainKey(Memtable memtable, int hash) {
         return memtable.table(Family.META).mayContain(hash)
-                || memtable.table(Family.VALUES).mayContain(hash);
+                || memtable.table(Family.VALUES).mayContain(hash)
+                || memtable.spill() != null;
     }
 
     /** Prefetches most of what {@link #mayContainKey} reads. The result is meaningless. */
@@ -227,8 +249,7 @@ public final class WriteBuffer {
      */
     public NewerRows pin(Family family) {
         Memtables now = memtables;
-        Memtable frozen = now.frozen;
-        return new PinnedTables(now.active.table(family), frozen == null ? null : frozen.table(family), skipped);
+        return PinnedTables.of(family, now.active, now.frozen, skipped);
     }
 
     /** The last flushed frame. It increases with each flush, before the flushed rows disappear from this buffer. */
@@ -241,7 +262,7 @@ public final class WriteBuffer {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
         return now.active.table(family).size() > 0
-                || (frozen != null && frozen.table(family).size() > 0);
+                || (frozen != null && (frozen.table(family).size() > 0 || frozen.spill() != null));
     }
 
     /** The total size of all batches that have been added. */
@@ -292,7 +313,19 @@ public final class WriteBuffer {
         Table.LongRows inMeta = !batch.splitsRows()
                 ? Table.LongRows.COMPLETE
                 : hasUnsplitRows ? Table.LongRows.HEADS : Table.LongRows.CHANGED_HEADS;
-        change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
+        if (batch.spill() == null) {
+            change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
+            return;
+        }
+        if (!flushing.isHeldByCurrentThread() || memtables.frozen != null) {
+            throw new IllegalStateException("a spill can be added only within withoutFrozen");
+        }
+        Memtable next = new Memtable(memtableBytes, memtables.active);
+        whileAdding(() -> {
+            change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
+            freeze(next);
+        });
+        LockSupport.unpark(flusher);
     }
 
     /** Schedules ranges for deletion when the active memtable is flushed. */
@@ -410,9 +443,11 @@ public final class WriteBuffer {
         if (records.unsealedBytes() > 0) {
             boolean waits = records.unsealedBytes() >= Math.max(frameBytes, unsealedChanges * LONG_ROW_BYTES);
             long dueNanos = Stopwatch.nanos() + (waits ? POLL_NANOS : 0);
-            Journal.Frame frame = new Journal.Frame(++lastFrame, records, records.seal(), dueNanos);
+            List<ByteBuffer> parts = records.seal();
+            Journal.Frame frame = new Journal.Frame(
+                    ++lastFrame, records, memtables.active.spill() == null ? parts : List.of(), dueNanos);
             frames.add(frame);
-            if (frame.bytes() > Journal.FRAME_BYTES_MAX) {
+            if (frame.isOmitted()) {
                 requestFlush(); // the journal omits this frame, so it has a gap until the flush
             }
             LockSupport.unpark(journalWriter);
@@ -512,8 +547,27 @@ public final class WriteBuffer {
         }
     }
 
+    /** Runs a task while there is no frozen memtable, so that it can add one batch with a {@link Spill}. */
+    public void withoutFrozen(Runnable work) {
+        between(() -> {
+            flushFrozen();
+            work.run();
+        });
+    }
+
+    /** Waits until the memtable that is frozen now has been flushed, or until its flush has failed. */
+    public void awaitFrozen() {
+        Memtable frozen = memtables.frozen;
+        while (frozen != null && memtables.frozen == frozen && canCatchUp()) {
+            LockSupport.parkNanos(this, JOURNAL_POLL_NANOS);
+        }
+    }
+
     private void freeze() {
-        Memtable next = new Memtable(memtableBytes, memtables.active);
+        freeze(new Memtable(memtableBytes, memtables.active));
+    }
+
+    private void freeze(Memtable next) {
         whileAdding(() -> {
             requireUsable();
             Memtable active = memtables.active;
@@ -577,6 +631,7 @@ public final class WriteBuffer {
             updateFillLevel();
         });
         frozen.records.retire();
+        frozen.retireSpill();
         LockSupport.unpark(journalWriter);
         if (fullDisk != null) {
             fullDisk = null;
@@ -659,6 +714,10 @@ public final class WriteBuffer {
         for (Thread thread : List.of(flusher, journalWriter)) {
             LockSupport.unpark(thread);
             Threads.join(thread);
+        }
+        Memtable frozen = memtables.frozen;
+        if (frozen != null && frozen.spill() != null) {
+            between(frozen::retireSpill);
         }
     }
 }

@@ -175,6 +175,9 @@ public final class RangeCache implements CommitListener {
 
     @Override
     public void committed(BatchRows batch) {
+        if (batch.spill() != null) {
+            Arrays.stream(shards).forEach(RangeShard::clear); // its rows are too many to visit under the commit lock
+        }
         RowChanges rows = batch.of(Family.ROWS);
         RowChanges scores = batch.of(Family.SCORES);
         if (!rows.isEmpty() || !scores.isEmpty()) {

@@ -291,6 +291,12 @@ final class RangeShard {
         }
     }
 
+    /** Evicts all collections, and keeps the reads in progress from caching their rows. */
+    synchronized void clear() {
+        Arrays.setAll(stamps, at -> stamps[at] + 1);
+        List.copyOf(collections.keySet()).forEach(this::drop);
+    }
+
     /** Evicts a range unless it was used since the last sweep. */
     synchronized void evict(CachedRange range) {
         CollectionRanges ranges = collections.get(range.id);

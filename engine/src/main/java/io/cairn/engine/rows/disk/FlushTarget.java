@@ -4,6 +4,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
@@ -83,13 +84,14 @@ final class FlushTarget implements WriteBuffer.Target {
         // The task syncs the WAL, which takes about half as long as building the files.
         FutureTask<?> task = new FutureTask<>(beforeFlush, null);
         Thread thread = Threads.startDaemon("rows-flush-sync", task);
+        Spill spill = memtable.spill();
         ingesting.lock();
         try {
             Runnable beforeDurable = () -> {
                 keys.sync();
                 awaitSuccess(thread, task);
             };
-            keys.flush(memtable.table(Family.META), id -> {
+            keys.flush(memtable.table(Family.META), spill, id -> {
                 MemoryPool.Lease copies = pool.lease(NATIVE_COPIES * memtable.heapBytes());
                 try (copies) {
                     files.flush(memtable, id, progress, beforeDurable);
@@ -104,6 +106,9 @@ final class FlushTarget implements WriteBuffer.Target {
         }
         for (Family family : Family.values()) {
             splitGaps(memtable.table(family));
+            if (spill != null) {
+                gaps(family).split(spill.puts(family));
+            }
         }
         pacer.flushed(memtable);
         scoreBlocks.flushed(memtable.table(Family.SCORES));

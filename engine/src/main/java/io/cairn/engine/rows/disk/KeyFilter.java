@@ -2,7 +2,10 @@ package io.cairn.engine.rows.disk;
 
 import static io.cairn.engine.rows.rocks.SstIngester.NO_FLUSH_ID;
 
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.buffer.Table;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -88,12 +91,15 @@ final class KeyFilter {
 
     // ---- flushes
 
-    /** Adds the keys of a frozen table, and then runs their flush, which must store the ID that it is given. */
-    synchronized void flush(Table keys, LongConsumer flush) {
+    /** Adds the keys of a frozen table and of its spill, and then runs their flush, which must store the ID that it is given. */
+    synchronized void flush(Table keys, @Nullable Spill spill, LongConsumer flush) {
         isFlushIncomplete = true;
         long id = newId();
         if (current != null || next != null || !files.isEmpty()) {
             try {
+                if (spill != null) {
+                    add(spill);
+                }
                 add(keys, id);
             } catch (RuntimeException | Error e) {
                 deleteFiles(); // the next attempt would not log the hashes whose bits are already set
@@ -123,6 +129,19 @@ final class KeyFilter {
             }
         }
         add(hashes, count, id);
+    }
+
+    private void add(Spill spill) {
+        long[] hashes = new long[BloomBits.BATCH_HASHES];
+        try (RowCursor keys = spill.cursor(Family.META)) {
+            for (keys.seekToFirst(); keys.valid(); ) {
+                int count = 0;
+                for (; keys.valid() && count < hashes.length; keys.next()) {
+                    hashes[count++] = RowHash.wideOfMetaKey(keys.key());
+                }
+                add(hashes, count, NO_FLUSH_ID);
+            }
+        }
     }
 
     private void add(long[] hashes, int count, long id) {

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.RowFiles;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
@@ -29,6 +30,7 @@ import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.rows.rocks.RocksSpill;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.engine.rows.rocks.StateCopy;
@@ -76,6 +78,9 @@ public final class RocksRowStore implements DiskStore {
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final RocksOptions options;
+    private final Path directory;
+    private final Object spilledCommit = new Object(); // held while the row cache may lack the elements of a spill
+
     private final ReentrantLock writing = new ReentrantLock();
     private final PendingCacheUpdates cacheUpdates = new PendingCacheUpdates(writing);
     private final SstIngester files;
@@ -97,6 +102,7 @@ public final class RocksRowStore implements DiskStore {
         this.database = database;
         this.writer = writer;
         this.options = options;
+        this.directory = directory;
         this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
         this.pacer = new CompactionPacer(database);
@@ -253,7 +259,9 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public RowView holdCaches() {
         reader.requireOpen();
-        return new RepairView(this, database, buffer, caches.rows(), caches.ranges());
+        synchronized (spilledCommit) {
+            return new RepairView(this, database, buffer, caches.rows(), caches.ranges());
+        }
     }
 
     @Override
@@ -337,6 +345,30 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public void awaitRowCache() {
         cacheUpdates.await();
+    }
+
+    @Override
+    public Spill newSpill() {
+        reader.requireOpen();
+        return new RocksSpill(database, directory);
+    }
+
+    @Override
+    public void commit(Spill spill, RowBatch batch, Runnable commit) {
+        spill.take(batch);
+        spill.finish();
+        changes(batch).spill(spill);
+        synchronized (spilledCommit) {
+            try {
+                buffer.withoutFrozen(commit);
+            } finally {
+                if (changes(batch).isWritten()) {
+                    caches.update(spill, Family.ROWS);
+                    caches.update(spill, Family.SCORES);
+                }
+            }
+        }
+        buffer.awaitFrozen(); // a cursor skips deleted rows much faster in RocksDB
     }
 
     private static BatchRows changes(RowBatch batch) {

@@ -2,8 +2,14 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.Spill;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.CommitListener;
@@ -23,6 +29,8 @@ import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The caches of a store: the row cache, the range cache and the key samples. This class sizes them,
@@ -31,6 +39,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 final class StoreCaches {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreCaches.class);
+
+    /** The rows of a spill that are applied at once, under the lock of the row cache. */
+    private static final int PART_ROWS = 512;
+
     /** The divisor of the row cache size that gives the size of the range cache on the heap. */
     private static final int RANGES_SHARE = 8;
 
@@ -126,6 +139,47 @@ final class StoreCaches {
     void updateRowCache(BatchRows batch) {
         for (CommitListener each : rowCaches) {
             each.committed(batch);
+        }
+        Spill spill = batch.spill();
+        if (spill != null) {
+            update(spill, Family.META);
+        }
+    }
+
+    /** Applies one column family of a committed spill to the caches, in parts. No other thread may write its rows. */
+    void update(Spill spill, Family family) {
+        RowCache cache = of(family);
+        BatchRows part = new BatchRows(Long.MAX_VALUE, true);
+        try (RowCursor changes = spill.cursor(family)) {
+            for (changes.seekToFirst(); changes.valid(); part.clear()) {
+                for (int count = 0; changes.valid() && count < PART_ROWS && !part.isFull(); count++, changes.next()) {
+                    add(spill, family, changes.key(), changes.value(), part);
+                }
+                randomKeys.committed(part);
+                if (cache != null) {
+                    cache.committed(part);
+                }
+            }
+        } catch (RuntimeException | Error e) {
+            if (cache != null) {
+                cache.clear();
+            }
+            LOG.warn("cannot update the row cache after a large write, so it has been emptied", e);
+        }
+    }
+
+    private static void add(Spill spill, Family family, byte[] key, byte[] row, BatchRows into) {
+        if (family != Family.META) {
+            into.change(family, RowHash.of(key), key, row, false);
+            return;
+        }
+        int namespace = MetaKey.namespace(key);
+        byte[] name = MetaKey.name(key);
+        if (row == RowChanges.DELETED) {
+            into.deleteMeta(RowHash.of(namespace, name), namespace, name);
+        } else {
+            byte[] value = SplitRow.isHead(row) ? spill.find(Family.VALUES, key) : null;
+            into.putMeta(RowHash.of(namespace, name), namespace, name, value == null ? row : value);
         }
     }
 

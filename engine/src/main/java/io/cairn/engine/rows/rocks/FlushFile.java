@@ -10,31 +10,36 @@ import org.jspecify.annotations.Nullable;
  * An SST file of a flush in progress, which holds one key range of a column family.
  *
  * <pre>
- *   name            window-FAMILY.sst for part 0, and window-FAMILY-PART.sst for parts 1 to 7
- *   intent record   one byte per file: the part in bits 4 to 6, and the id of the column family in bits 0 to 3
+ *   name            window-FAMILY.sst for part 0, and window-FAMILY-PART.sst for parts 1 to 7;
+ *                   window-FAMILY-spilled.sst for the rows of a spill
+ *   intent record   one byte per file: the part in bits 4 to 6, bit 3 for a spill, and the id of the column family
+ *                   in bits 0 to 2
  * </pre>
  *
- * <p>Releases before 1.2 know only part 0, and do not open a store whose intent record names another.
+ * <p>Releases before 1.2 know only part 0, and those before 1.4 know no spill. They do not open a store whose intent
+ * record names such a file.
  *
  * <p><i>Immutable.</i>
  */
-record FlushFile(Family family, int part) {
+record FlushFile(Family family, int part, boolean isSpilled) {
     /** Matches the names of all such files. */
     static final String GLOB = "window-*";
 
     private static final int PART_SHIFT = 4;
-    private static final int FAMILY_MASK = (1 << PART_SHIFT) - 1;
+    private static final int SPILLED = 1 << 3;
+    private static final int FAMILY_MASK = SPILLED - 1;
 
     String name() {
-        return "window-" + family.columnFamily() + (part == 0 ? "" : "-" + part) + ".sst";
+        return "window-" + family.columnFamily() + (part == 0 ? "" : "-" + part) + (isSpilled ? "-spilled" : "")
+                + ".sst";
     }
 
     /** Returns the intent record that names these files. */
     static byte[] encode(List<FlushFile> files) {
         byte[] intent = new byte[files.size()];
         for (int i = 0; i < intent.length; i++) {
-            intent[i] = (byte)
-                    (files.get(i).part << PART_SHIFT | files.get(i).family.id());
+            FlushFile file = files.get(i);
+            intent[i] = (byte) (file.part << PART_SHIFT | (file.isSpilled ? SPILLED : 0) | file.family.id());
         }
         return intent;
     }
@@ -47,7 +52,8 @@ record FlushFile(Family family, int part) {
                 throw new CorruptStoreException("the record of an interrupted flush names the unknown file "
                         + (intent[i] & 0xFF) + CorruptStoreException.ADVICE);
             }
-            files.add(new FlushFile(Family.values()[intent[i] & FAMILY_MASK], intent[i] >>> PART_SHIFT));
+            files.add(new FlushFile(
+                    Family.values()[intent[i] & FAMILY_MASK], intent[i] >>> PART_SHIFT, (intent[i] & SPILLED) != 0));
         }
         return files;
     }

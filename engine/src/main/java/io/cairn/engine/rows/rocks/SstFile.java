@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.buffer.SortedRun;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -58,8 +59,11 @@ final class SstFile implements AutoCloseable {
         return path;
     }
 
+    /** Adds a row, or a deletion for {@link RowChanges#DELETED}. */
     void put(byte[] fullKey, byte[] value) throws RocksDBException {
-        if (value.length > row.capacity() || fullKey.length > key.capacity()) {
+        if (value == RowChanges.DELETED) {
+            out.delete(fullKey);
+        } else if (value.length > row.capacity() || fullKey.length > key.capacity()) {
             out.put(fullKey, value);
         } else {
             out.put(key.clear().put(fullKey).flip(), row.clear().put(value).flip());

@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.FlushThreads;
@@ -50,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *       as a {@link FlushFile}. Nothing else happens until all threads have succeeded.
  *   <li>Write and flush one batch with the dropped ranges, all remaining rows, and an <i>intent record</i> that names
  *       those files. From this point the memtable is durable.
- *   <li>Ingest hard links to the files.
+ *   <li>Ingest hard links to the files. Those of a {@link Spill} come last, because they have the newest rows.
  *   <li>Durably delete the intent record, and then delete the files.
  * </ol>
  *
@@ -120,6 +121,7 @@ public final class SstIngester {
         }
         database.work("finish a flush", db -> {
             RocksDirectory.delete(directory, INGEST_PREFIX + "*");
+            RocksSpill.deleteAll(directory);
             ingestFlushFiles();
             RocksDirectory.delete(directory, FlushFile.GLOB);
         });
@@ -217,6 +219,7 @@ public final class SstIngester {
                 for (Table table : largestFirst(memtable)) {
                     write(table, memtable.dropped(), batch, done);
                 }
+                link(memtable.spill());
                 ColumnFamilyHandle system = database.handle(Family.SYSTEM);
                 batch.put(system, FLUSHED, flushedRow(memtable.lastFrame(), flushId));
                 if (!completeFiles.isEmpty()) {
@@ -229,6 +232,21 @@ public final class SstIngester {
             writer.flush();
             ingestFlushFiles();
         });
+    }
+
+    /** Makes the files of a spill part of the flush. */
+    private void link(@Nullable Spill spill) throws IOException {
+        if (spill == null) {
+            return;
+        }
+        for (Map.Entry<Family, Path> each : spill.files().entrySet()) {
+            FlushFile file = new FlushFile(each.getKey(), 0, true);
+            if (!completeFiles.contains(file)) {
+                Files.deleteIfExists(path(file));
+                writtenBytes.addAndGet(Files.size(Files.createLink(path(file), each.getValue())));
+                completeFiles.add(file);
+            }
+        }
     }
 
     /** The WAL is synced during a flush, and the sync of a small first file would only wait for that. */
@@ -273,7 +291,7 @@ public final class SstIngester {
             FlushThreads.run(
                     parts,
                     part -> database.work("write rows", db -> {
-                        FlushFile file = new FlushFile(family, part);
+                        FlushFile file = new FlushFile(family, part, false);
                         RocksDatabase.Buffers buffers = buffers(part);
                         if (write(output, rows.part(part, parts), path(file), buffers)) {
                             written[part] = file;
@@ -339,17 +357,9 @@ public final class SstIngester {
             return;
         }
         for (Family family : Family.values()) {
-            List<Path> links = new ArrayList<>();
-            try {
-                for (FlushFile file : filesOf(family)) {
-                    links.add(Files.createLink(nextFile(), path(file)));
-                }
-                if (!links.isEmpty()) {
-                    ingest(family, links);
-                }
-            } finally {
-                delete(links);
-            }
+            ingestLinks(family, filesOf(family));
+            FlushFile spilled = new FlushFile(family, 0, true);
+            ingestLinks(family, completeFiles.contains(spilled) ? List.of(spilled) : List.of());
         }
         try (WriteBatch batch = new WriteBatch()) {
             batch.delete(database.handle(Family.SYSTEM), INTENT);
@@ -358,6 +368,20 @@ public final class SstIngester {
         writer.flush();
         completeFiles.clear();
         RocksDirectory.delete(directory, FlushFile.GLOB);
+    }
+
+    private void ingestLinks(Family family, List<FlushFile> files) throws RocksDBException, IOException {
+        List<Path> links = new ArrayList<>();
+        try {
+            for (FlushFile file : files) {
+                links.add(Files.createLink(nextFile(), path(file)));
+            }
+            if (!links.isEmpty()) {
+                ingest(family, links);
+            }
+        } finally {
+            delete(links);
+        }
     }
 
     /**
@@ -374,7 +398,9 @@ public final class SstIngester {
     }
 
     private List<FlushFile> filesOf(Family family) {
-        return completeFiles.stream().filter(file -> file.family() == family).toList();
+        return completeFiles.stream()
+                .filter(file -> file.family() == family && !file.isSpilled())
+                .toList();
     }
 
     private Path path(FlushFile file) {

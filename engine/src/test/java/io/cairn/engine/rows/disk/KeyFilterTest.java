@@ -74,7 +74,7 @@ class KeyFilterTest {
     private static void failFlush(KeyFilter filter, int number, LongConsumer beforeFailure) {
         assertThrows(
                 StorageException.class,
-                () -> filter.flush(table(number), id -> {
+                () -> filter.flush(table(number), null, id -> {
                     beforeFailure.accept(id);
                     throw new StorageException("the disk is full");
                 }));
@@ -91,7 +91,7 @@ class KeyFilterTest {
     void aFlushDuringAScanReachesBothFilters() throws IOException {
         KeyFilter filter = saved();
         filter.build(BYTES, bits -> {
-            filter.flush(table(1), id -> assertHas(filter, 1));
+            filter.flush(table(1), null, id -> assertHas(filter, 1));
             return true;
         });
         assertHas(filter, 1);
@@ -103,7 +103,7 @@ class KeyFilterTest {
     void survivesACrashOnEitherSideOfTheMomentAtWhichAFlushBecomesDurable() throws IOException {
         failFlush(saved(), 1, this::store);
         failFlush(open(), 2, id -> {});
-        open().flush(table(3), this::store);
+        open().flush(table(3), null, this::store);
         assertHas(open(), 1, 3);
     }
 
@@ -111,11 +111,11 @@ class KeyFilterTest {
     void survivesARetriedFlushAndAReloadBeforeTheRetry() throws IOException {
         KeyFilter filter = saved();
         failFlush(filter, 1, id -> {});
-        filter.flush(table(1), this::store);
+        filter.flush(table(1), null, this::store);
         failFlush(filter, 2, this::store);
         filter.release();
         filter.load(BYTES);
-        filter.flush(table(2), this::store);
+        filter.flush(table(2), null, this::store);
         assertHas(open(), 1, 2);
     }
 
@@ -123,7 +123,7 @@ class KeyFilterTest {
     @Test
     void isNotSavedWhileAFlushIsIncomplete() throws IOException {
         KeyFilter filter = saved();
-        filter.flush(table(1), this::store);
+        filter.flush(table(1), null, this::store);
         failFlush(filter, 2, id -> {});
         filter.build(BYTES, bits -> true);
         filter.save(this::store);
@@ -135,11 +135,11 @@ class KeyFilterTest {
         KeyFilter filter = saved();
         Thread.currentThread().interrupt(); // closes the file at its next write
         try {
-            filter.flush(table(1), this::store);
+            filter.flush(table(1), null, this::store);
         } finally {
             Thread.interrupted();
         }
-        filter.flush(table(2), this::store);
+        filter.flush(table(2), null, this::store);
         assertFalse(open().isReady());
         filter.save(this::store);
         assertHas(open(), 1, 2);
@@ -151,9 +151,9 @@ class KeyFilterTest {
         Path file = directory.resolve(KeyFilterFile.NAME);
         KeyFilter filter = saved();
         int start = (int) Files.size(file);
-        filter.flush(table(1), this::store);
+        filter.flush(table(1), null, this::store);
         int end = (int) Files.size(file);
-        filter.flush(table(2), this::store);
+        filter.flush(table(2), null, this::store);
         byte[] intact = Files.readAllBytes(file);
         List<byte[]> invalid = new ArrayList<>();
         invalid.add(ByteBuffer.allocate(intact.length - (end - start))

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -21,10 +22,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Cuts the power during and after every sync of a flush that three threads write. It must survive whole or not at all. */
+/**
+ * Cuts the power during and after every sync of a flush that three threads write. It must survive whole or not at all,
+ * also if a spill replaces the rows of its memtable.
+ */
 class DividedFlushPowerLossIT {
     private static final int ROWS = 300;
     private static final List<Family> FAMILIES = List.of(Family.ROWS, Family.SCORES);
@@ -34,13 +39,16 @@ class DividedFlushPowerLossIT {
     @TempDir
     Path path;
 
-    @Test
-    void aFlushSurvivesWholeOrNotAtAll() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFlushSurvivesWholeOrNotAtAll(boolean spills) throws Exception {
         Path data = path.resolve("data");
         Path syncsBefore = path.resolve("syncs-before");
         PowerLoss power = PowerLoss.watch(data, path);
         ProcessBuilder builder = new ProcessBuilder(JavaCommand.of(
-                        List.of(), Child.class.getName(), List.of(data.toString(), syncsBefore.toString())))
+                        List.of(),
+                        Child.class.getName(),
+                        List.of(data.toString(), syncsBefore.toString(), Boolean.toString(spills))))
                 .redirectErrorStream(true)
                 .redirectOutput(path.resolve("log").toFile());
         builder.environment().putAll(power.environment());
@@ -62,7 +70,7 @@ class DividedFlushPowerLossIT {
                 }
             }
         }
-        assertEquals(List.of(state(1), state(2)), states);
+        assertEquals(List.of(state(1), state(spills ? 3 : 2)), states);
 
         List<Sync> withoutOnePart = new ArrayList<>(syncs);
         withoutOnePart.subList(first, syncs.size()).removeIf(sync -> sync.path().endsWith("/window-rows-2.sst"));
@@ -100,13 +108,22 @@ class DividedFlushPowerLossIT {
 
         public static void main(String[] args) throws IOException {
             RocksRowStore store = RocksRowStore.open(Path.of(args[0]), OPTIONS);
-            flush(store, 1);
+            store.write(rows(store, 1));
+            store.flush();
             Files.writeString(Path.of(args[1]), Long.toString(PowerLoss.ownSyncs()));
-            flush(store, 2);
+            store.write(rows(store, 2));
+            if (Boolean.parseBoolean(args[2])) {
+                RowBatch large = rows(store, 3);
+                large.put(Family.SYSTEM, new byte[1], new byte[1]);
+                try (Spill spill = store.newSpill()) {
+                    store.commit(spill, large, () -> store.write(large));
+                }
+            }
+            store.flush();
             Runtime.getRuntime().halt(0);
         }
 
-        private static void flush(RocksRowStore store, int generation) {
+        private static RowBatch rows(RocksRowStore store, int generation) {
             byte[] row = new byte[100];
             Arrays.fill(row, (byte) generation);
             RowBatch batch = store.newBatch();
@@ -116,8 +133,7 @@ class DividedFlushPowerLossIT {
                             family, ByteBuffer.allocate(Integer.BYTES).putInt(i).array(), row);
                 }
             }
-            store.write(batch);
-            store.flush();
+            return batch;
         }
     }
 }

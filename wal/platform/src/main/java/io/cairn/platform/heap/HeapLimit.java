@@ -97,6 +97,8 @@ public enum HeapLimit {
     CLIENT_BUFFERS(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(32)),
     /** The large rows that trigger a flush. They are part of {@link #CLIENTS}. */
     UNFLUSHED_ROWS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(16)),
+    /** The uncommitted rows from which a batch moves them to temporary files. They are part of {@link #CLIENTS}. */
+    UNSPILLED_ROWS(Kind.THRESHOLD, ofSpare(1, 8).atMostMib(64)),
     /** The rows that a command sorts before it writes an SST file. */
     COMMAND_SORT(Kind.THRESHOLD, ofHeap(1, 32).atMostMib(32)),
     /** The records that a digest or a tool sorts before it uses a file. */
@@ -120,6 +122,8 @@ public enum HeapLimit {
 
     /** One memtable. */
     MEMTABLE(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(1024)),
+    /** Each of the three buffers for the temporary files of a large write. */
+    SPILL_BUFFER(Kind.THRESHOLD, ofHeap(1, 24).atMostMib(16)),
     /** The chunks of memtables that are kept for reuse. */
     FREE_CHUNKS(Kind.THRESHOLD, ofHeap(1, 6)),
     /** The blobs that the threads of a scan read at once. */

@@ -1,0 +1,126 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowCursor;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
+import org.rocksdb.Slice;
+
+/**
+ * A cursor over the changes of one column family in a {@link RocksSpill}, including the deletions.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class SpillCursor implements RowCursor {
+    private final Family family;
+    private final Predicate<byte[]> isDeleted;
+    private final Consumer<SpillCursor> onClose;
+    private final Slice lower;
+    private final Slice upper;
+    private final ReadOptions options;
+    private final RocksIterator iterator;
+    private byte @Nullable [] key;
+
+    SpillCursor(
+            RocksDB db,
+            Family family,
+            byte[] from,
+            byte @Nullable [] to,
+            Predicate<byte[]> isDeleted,
+            Consumer<SpillCursor> onClose) {
+        this.family = family;
+        this.isDeleted = isDeleted;
+        this.onClose = onClose;
+        this.lower = new Slice(RocksSpill.prefixed(family.id(), from));
+        this.upper =
+                new Slice(to == null ? new byte[] {(byte) (family.id() + 1)} : RocksSpill.prefixed(family.id(), to));
+        this.options = new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
+        this.iterator = db.newIterator(options);
+    }
+
+    @Override
+    public void seek(byte[] target) {
+        move(at -> at.seek(RocksSpill.prefixed(family.id(), target)));
+    }
+
+    @Override
+    public void seekToFirst() {
+        move(RocksIterator::seekToFirst);
+    }
+
+    @Override
+    public void seekToLast() {
+        move(RocksIterator::seekToLast);
+    }
+
+    @Override
+    public void seekForPrev(byte[] target) {
+        move(at -> at.seekForPrev(RocksSpill.prefixed(family.id(), target)));
+    }
+
+    @Override
+    public void next() {
+        key();
+        move(RocksIterator::next);
+    }
+
+    @Override
+    public void prev() {
+        key();
+        move(RocksIterator::prev);
+    }
+
+    private void move(Consumer<RocksIterator> movement) {
+        if (!iterator.isOwningHandle()) {
+            throw new IllegalStateException("cursor is closed");
+        }
+        key = null;
+        movement.accept(iterator);
+        if (iterator.isValid()) {
+            byte[] prefixed = iterator.key();
+            key = Arrays.copyOfRange(prefixed, 1, prefixed.length);
+            return;
+        }
+        try {
+            iterator.status();
+        } catch (RocksDBException e) {
+            throw RocksSpill.readFailure(e);
+        }
+    }
+
+    @Override
+    public boolean valid() {
+        return key != null;
+    }
+
+    @Override
+    public byte[] key() {
+        if (key == null) {
+            throw new IllegalStateException("cursor is not positioned on a row");
+        }
+        return key;
+    }
+
+    @Override
+    public byte[] value() {
+        return isDeleted.test(key()) ? RowChanges.DELETED : RocksSpill.row(iterator.value());
+    }
+
+    @Override
+    public void close() {
+        key = null;
+        try (lower;
+                upper;
+                options;
+                iterator) {
+            onClose.accept(this);
+        }
+    }
+}
