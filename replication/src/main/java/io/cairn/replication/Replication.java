@@ -108,6 +108,7 @@ public final class Replication {
         feeds.reportTo(leader);
         feeds.relayOffset(catchUp::primaryOffset);
         engine.context().admission().typeCheck(type -> feeds.refusal(type, voter));
+        engine.context().admission().spillCheck(() -> feeds.spillRefusal(voter));
         engine.context()
                 .admission()
                 .throttleCheck(() -> throttle.isOn()

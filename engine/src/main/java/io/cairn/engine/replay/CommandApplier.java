@@ -42,7 +42,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A failed unit stops the stream. None of it is applied, everything before it is committed, and
  *       {@link UnitFailedException} reports its position. A replica may instead skip a known command, and is then
  *       recorded as diverged ({@link Divergence}).
- *   <li>On a replica, a unit that does not fit in the heap fails in the same way.
+ *   <li>A unit spills the rows that do not fit in the heap. On a replica, one that still does not fit fails in the same
+ *       way.
  * </ul>
  *
  * <p>If the batch must not wait for the disk, the stream has the limits of an event loop. At a unit that would wait,
@@ -387,8 +388,12 @@ public final class CommandApplier {
             execute(end, mark);
         } catch (UnitFailedException | WouldBlockException e) {
             batch.rollback(mark);
+            boolean followsOthers = applied > committed;
             commit(nowMillis);
-            throw e;
+            if (!(e instanceof WouldBlockException && mayBlock && followsOthers)) {
+                throw e;
+            }
+            run(end, nowMillis); // it spills, which needs a batch of its own
         }
     }
 
@@ -443,6 +448,7 @@ public final class CommandApplier {
         } else if (!batch.context().primary()) {
             batch.needs().limitUnit(spareBytes(), onChanges);
         }
+        batch.allowSpill(false);
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
         int prefetched = 1;
         for (int i = 0; i < unit.size(); i++) {
@@ -451,6 +457,9 @@ public final class CommandApplier {
                 diskReads = DiskReads.ofThread().count();
             }
             Queued command = unit.get(i);
+            if (i > 0) {
+                batch.spillIfLarge();
+            }
             CommittableBatch.Mark before = unit.size() == 1 ? ofUnit : batch.mark();
             boolean hasPlaceholder = false; // if the command were skipped, the next one would see it
             try {
@@ -482,6 +491,7 @@ public final class CommandApplier {
             } catch (RuntimeException | StackOverflowError e) {
                 throw new UnitFailedException(applied, command.args(), e);
             }
+            batch.needs().heldBytes(0); // no reply is kept
             if (unit.size() > 1) {
                 batch.release(before);
             }

@@ -102,6 +102,12 @@ public final class Capabilities {
     /** The message that follows the last part. */
     public static final String DOCUMENT_END = DOCUMENT + ".";
 
+    /**
+     * The replica applies writes whose rows exceed its heap. While one of its own replicas does not, it adds
+     * {@code SMALL-WRITES 1} to its acknowledgements.
+     */
+    public static final String LARGE_WRITES = "large-writes";
+
     /** The Valkey version whose snapshots this node can load. */
     public static final String VALKEY_VERSION = "9.0.0";
 

@@ -17,6 +17,7 @@ import java.util.Locale;
  * @param canLead false if it reports that its storage would not take the writes of a primary
  * @param isBehind whether it reports that it has too much left to receive to succeed the primary
  * @param newestType the newest type that all replicas chained to it support
+ * @param needsSmallWrites whether a replica chained to it cannot apply a write that exceeds its heap
  */
 public record Acknowledgement(
         long applied,
@@ -25,7 +26,8 @@ public record Acknowledgement(
         boolean isCorrupt,
         boolean canLead,
         boolean isBehind,
-        ValueType newestType) {
+        ValueType newestType,
+        boolean needsSmallWrites) {
     private static final int OFFSET_AT = 2;
 
     /** Parses the arguments of the command, of which there are at least three. */
@@ -38,7 +40,8 @@ public record Acknowledgement(
                 option(args, "corrupt") == 1,
                 option(args, "unwritable") != 1,
                 option(args, "behind") == 1,
-                types < 0 ? ValueType.NEWEST : Capabilities.newestType(types));
+                types < 0 ? ValueType.NEWEST : Capabilities.newestType(types),
+                option(args, "small-writes") == 1);
     }
 
     private static long option(byte[][] args, String name) {

@@ -71,6 +71,7 @@ public final class ReplicaFeed {
     final DialectSupport dialectSupport;
     private final ValueType newestType; // that the replica itself supports
     private volatile ValueType newestChainedType = ValueType.NEWEST; // that its own replicas support
+    private volatile boolean chainNeedsSmallWrites;
     private volatile boolean isSentModuleValues; // in the snapshot
     private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
@@ -208,6 +209,11 @@ public final class ReplicaFeed {
                 && isBinding
                 && !hello.rdbOnly()
                 && !hello.isFetching();
+    }
+
+    /** Whether the replica, or one that is chained to it, would stop at a write that exceeds its heap. */
+    boolean needsSmallWrites() {
+        return (hello.needsSmallWrites() || chainNeedsSmallWrites) && !hello.isFetching();
     }
 
     /** The options that the replica announced. */
@@ -352,6 +358,7 @@ public final class ReplicaFeed {
         canLead = ack.canLead();
         isBehind = ack.isBehind();
         newestChainedType = ack.newestType();
+        chainNeedsSmallWrites = ack.needsSmallWrites();
         hasReportedOffset = true;
         synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {

@@ -208,6 +208,7 @@ public final class ReplicaFeeds {
         if (resync.partial()
                 && !hello.isFetching()
                 && (types.newestAfter(resync.position()).isNewerThan(hello.newestType())
+                        || (hello.needsSmallWrites() && engine.keyspace().spilledTo() > resync.position())
                         || !feed.dialectSupport.mayContinue(dialects(), resync.position()))) {
             resync = new Resync(false, -1, Resync.Reason.UNSUPPORTED_TYPE);
         }
@@ -537,6 +538,17 @@ public final class ReplicaFeeds {
                 ? null
                 : typeSupport.memberRefusal(
                         type, voter, engine.keyspace().types().newest());
+    }
+
+    /** Returns which node could not apply a write that exceeds its heap, with the remedy, or null if all could. */
+    public @Nullable String spillRefusal(Voter voter) {
+        for (ReplicaFeed feed : feeds) {
+            if (feed.needsSmallWrites()) {
+                return "replica " + feed.name()
+                        + " or one of its replicas runs a release before 1.4: upgrade or remove it";
+            }
+        }
+        return engine.isReplica() ? null : typeSupport.memberSpillRefusal(voter);
     }
 
     void remove(ReplicaFeed feed) {

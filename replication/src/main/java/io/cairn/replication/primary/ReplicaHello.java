@@ -53,6 +53,7 @@ public record ReplicaHello(
             Capabilities.FORMER_IDS,
             Capabilities.BACKUP_FOLLOWER,
             Capabilities.READ_PROBES,
+            Capabilities.LARGE_WRITES,
             Capabilities.REPLAY_HINTS,
             Capabilities.SHARED_DOCUMENT,
             Capabilities.HEARTBEATS);
@@ -110,6 +111,11 @@ public record ReplicaHello(
     /** Whether it is a Cairn node of any release. */
     public boolean isCairn() {
         return formerIds() || quorumHello != null;
+    }
+
+    /** Whether it is a Cairn node without {@link Capabilities#LARGE_WRITES}. */
+    boolean needsSmallWrites() {
+        return isCairn() && !rdbOnly && !capabilities.contains(Capabilities.LARGE_WRITES);
     }
 
     /** The newest of this node's types that it supports. Other servers do not tell, and are sent all types. */

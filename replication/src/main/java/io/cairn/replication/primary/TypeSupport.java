@@ -8,12 +8,13 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this node remembers about the module types of replicas between their connections.
+ * What this node remembers about the module types and the large writes that replicas support, between their connections.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,7 +24,7 @@ final class TypeSupport {
     /** The limit on the size of each map, since replicas come and go. */
     private static final int MAX_REPLICAS = 1024;
 
-    private final Map<String, ValueType> newestByNode = new ConcurrentHashMap<>();
+    private final Map<String, ReplicaHello> helloByNode = new ConcurrentHashMap<>();
     private final Map<String, Integer> abandonedByAddress = new ConcurrentHashMap<>();
 
     /** Describes a Cairn replica of an earlier release. */
@@ -35,7 +36,7 @@ final class TypeSupport {
     void connected(String replica, ReplicaHello hello, ValueType used) {
         QuorumHello quorumHello = hello.quorumHello();
         if (quorumHello != null) {
-            limit(newestByNode).put(quorumHello.report().node(), hello.newestType());
+            limit(helloByNode).put(quorumHello.report().node(), hello);
         }
         if (used.isNewerThan(hello.newestType())) {
             LOG.warn(
@@ -53,6 +54,25 @@ final class TypeSupport {
      */
     @Nullable
     String memberRefusal(ValueType type, Voter voter, ValueType used) {
+        String member = firstMember(voter, hello -> type.isNewerThan(hello == null ? used : hello.newestType()));
+        return member == null
+                ? null
+                : "ERR quorum member " + member + " is not known to support the type " + type.typeName()
+                        + ": reconnect, upgrade or remove it";
+    }
+
+    /** Like {@link #memberRefusal}, for the writes that exceed the heap. */
+    @Nullable
+    String memberSpillRefusal(Voter voter) {
+        String member = firstMember(voter, hello -> hello == null || hello.needsSmallWrites());
+        return member == null
+                ? null
+                : "quorum member " + member
+                        + " is not known to run release 1.4 or later: reconnect, upgrade or remove it";
+    }
+
+    /** Returns another member whose last hello, which is null if it has sent none, meets a condition. */
+    private @Nullable String firstMember(Voter voter, Predicate<@Nullable ReplicaHello> lacks) {
         Membership membership = voter.state().membership();
         if (membership == null || !membership.isSynchronous()) {
             return null;
@@ -60,9 +80,8 @@ final class TypeSupport {
         Report own = voter.report();
         for (Quorum quorum : membership.quorums()) {
             for (String member : quorum.members()) {
-                if (type.isNewerThan(newestByNode.getOrDefault(member, used)) && !member.equals(own.node())) {
-                    return "ERR quorum member " + member + " is not known to support the type " + type.typeName()
-                            + ": reconnect, upgrade or remove it";
+                if (lacks.test(helloByNode.get(member)) && !member.equals(own.node())) {
+                    return member;
                 }
             }
         }

@@ -97,6 +97,9 @@ final class Acknowledgements {
         if (isToCairn && wouldLoseWrites && catchUp.isFarBehind()) {
             words.addAll(List.of("BEHIND", "1"));
         }
+        if (isToCairn && engine.context().admission().spillRefusal() != null) {
+            words.addAll(List.of("SMALL-WRITES", "1"));
+        }
         ValueType accepted = newestAcceptedType();
         if (isToCairn && accepted != ValueType.NEWEST) {
             words.addAll(List.of("TYPES", Integer.toString(accepted.code())));

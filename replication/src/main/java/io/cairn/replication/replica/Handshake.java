@@ -312,6 +312,8 @@ final class Handshake {
                 "capa",
                 Capabilities.REPLAY_HINTS,
                 "capa",
+                Capabilities.LARGE_WRITES,
+                "capa",
                 Capabilities.TYPES + ValueType.NEWEST.code(),
                 "capa",
                 Capabilities.JSON_DIALECTS,

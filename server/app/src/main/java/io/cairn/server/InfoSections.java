@@ -189,6 +189,7 @@ final class InfoSections {
                 "Expiry",
                 false,
                 fields -> fields.total("expired_keys", engine.janitor().expiredKeys())
+                        .total("spilled_writes", engine.context().spilledWrites())
                         .total("expired_keys_active", engine.janitor().activelyExpiredKeys())
                         .total("expired_subkeys", engine.janitor().expiredFields())
                         .total("expired_subkeys_active", engine.janitor().expiredFields())

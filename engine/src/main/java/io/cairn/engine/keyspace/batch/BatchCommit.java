@@ -12,10 +12,12 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
+import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.Spill;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +40,7 @@ final class BatchCommit implements Commit {
 
     private @Nullable RowStore store; // the store that created the row batch
     private @Nullable RowBatch rows;
+    private @Nullable Spill spill;
     private long replayedTo;
     private long nowMillis;
     private boolean exclusive;
@@ -76,7 +79,8 @@ final class BatchCommit implements Commit {
     }
 
     /** Serializes the batch's current changes. {@code isExclusive} means that the batch runs in exclusive mode. */
-    Commit of(Keyspace current, long replayed, long now, boolean isExclusive) {
+    Commit of(Keyspace current, long replayed, long now, boolean isExclusive, BatchSpill spilled) {
+        spill = spilled.rows();
         replayedTo = replayed;
         nowMillis = now;
         exclusive = isExclusive;
@@ -92,13 +96,19 @@ final class BatchCommit implements Commit {
         size = current.liveSize();
         LiveSize.Change change = size == null ? null : new LiveSize.Change(size.newSizes(), new ArrayList<>(0));
         sizeChange = change;
+        RowSizes spilledSizes = spilled.sizes();
+        if (change != null && spilledSizes != null) {
+            change.sizes().add(spilledSizes);
+        }
         trash.writeTo(into, layout.emptied(current.state()), change);
         AccessTable table = context.accessTable();
         if (table != null || change != null) {
             account(current.state(), table, change);
         }
         hintLog = current.hints();
-        hints = log.sets().isEmpty() || exclusive || layout.isChanged() ? List.of() : hints(current.state());
+        hints = log.sets().isEmpty() || exclusive || layout.isChanged() || spill != null
+                ? List.of()
+                : hints(current.state());
         return this;
     }
 
@@ -130,7 +140,7 @@ final class BatchCommit implements Commit {
     /** Records the changes for eviction on disk. */
     private void account(AppliedState state, @Nullable AccessTable table, LiveSize.@Nullable Change change) {
         for (int i = 0; i < metas.size(); i++) {
-            MetaOverlay.Entry entry = metas.entry(i);
+            MetaOverlay.Entry entry = metas.unparked(metas.entry(i));
             byte[] left = entry.changed() && isFlushed(state, entry) ? null : entry.row;
             if (entry.changed() && table != null) {
                 table.committed(entry.hash, entry.original, left);
@@ -140,8 +150,7 @@ final class BatchCommit implements Commit {
             }
         }
         if (change != null) {
-            elements.of(Family.ROWS).addChanges(change.sizes());
-            elements.of(Family.SCORES).addChanges(change.sizes());
+            elements.addChanges(change.sizes());
         }
     }
 
@@ -160,9 +169,10 @@ final class BatchCommit implements Commit {
         size = null;
         sizeChange = null;
         RowBatch used = rows;
-        if (used != null && used.size() > 0) {
+        if (used != null && (used.size() > 0 || spill != null)) {
             used.clear();
         }
+        spill = null;
     }
 
     @Override
@@ -172,6 +182,11 @@ final class BatchCommit implements Commit {
             throw new IllegalStateException("no commit has been prepared");
         }
         return made;
+    }
+
+    @Override
+    public @Nullable Spill spill() {
+        return spill;
     }
 
     @Override
@@ -216,7 +231,7 @@ final class BatchCommit implements Commit {
         if (indexes != null) {
             AppliedState state = context.keyspace().state();
             indexes.committing(
-                    metas.changes(entry -> database(state, entry) == 0, new ChangedRows(elements)),
+                    metas.changes(entry -> database(state, entry) == 0, new ChangedRows(elements), spill != null),
                     layout.isChanged(),
                     state.offset());
         }

@@ -4,7 +4,9 @@ import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.state.Commit;
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.StorageException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,6 +34,9 @@ final class BatchEffects implements Commit.Log {
 
     /** Bounds the heap for hints, here and in a replay. */
     private static final int MAX_SETS = 8192;
+
+    /** A record of the WAL is shorter than 2 GB, with room for the other units of its batch. */
+    private static final long MAX_UNIT_BYTES = Integer.MAX_VALUE - (64L << 20);
 
     private final WalBuffer bytes;
     private List<LoggedSet> sets = new ArrayList<>();
@@ -110,6 +115,7 @@ final class BatchEffects implements Commit.Log {
             return;
         }
         if (count > 1) {
+            requireFit();
             bytes.expect(effects.stream()
                     .mapToLong(effect -> WalBuffer.copiedBytes(effect.args()))
                     .sum());
@@ -132,6 +138,19 @@ final class BatchEffects implements Commit.Log {
             effects = new ArrayList<>();
         } else {
             effects.clear();
+        }
+    }
+
+    private void requireFit() {
+        long total = 0;
+        for (Effect effect : effects) {
+            for (byte[] arg : effect.args()) {
+                total += RequestEncoder.MAX_HEADER_BYTES + (long) arg.length;
+            }
+        }
+        if (total > MAX_UNIT_BYTES) {
+            throw new StorageException("ERR write batch too large: the commands of one commit would have more than "
+                    + (MAX_UNIT_BYTES >> 20) + " MB");
         }
     }
 

@@ -23,7 +23,7 @@ public final class BatchNeeds {
     public static final int ROWS_ON_LOOP_MAX = 8192;
 
     /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
-    private static final int ROW_COPIES = 2;
+    static final int ROW_COPIES = 2;
 
     /** A primary with the same heap accepts up to this much more than the limit of a replayed unit, with reservations. */
     private static final long RESERVATION_SLACK_BYTES = 7 << 20;
@@ -45,12 +45,12 @@ public final class BatchNeeds {
     private int rowsLeft = Integer.MAX_VALUE; // rows that the current unit may still visit on an event loop
     private long changedBytes; // heap held by the batch's changes until it ends
     private long loadedBytes; // the part of changedBytes that a rollback does not release
+    private long broughtBytes; // the part of changedBytes that a spill does not release
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
     private boolean isLimited; // the unit is replayed, and has the next two fields
-    private long limitBytes; // of changedBytes
+    private long limitBytes; // of changedBytes and heapBytes together
     private LongConsumer reserveReplayed = bytes -> {};
-    private boolean limitsReservations; // heapBytes is a part of changedBytes
 
     BatchNeeds(CommandBatch batch) {
         this.batch = batch;
@@ -64,7 +64,7 @@ public final class BatchNeeds {
     /**
      * Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap.
      *
-     * @param reserve receives the heap for the batch's changes whenever they have grown by a large amount
+     * @param reserve receives the heap for the batch's changes and reservations whenever they have grown by a large amount
      */
     public void limitUnit(long maxBytes, LongConsumer reserve) {
         limitBytes = changedBytes + maxBytes;
@@ -73,22 +73,9 @@ public final class BatchNeeds {
         isLimited = true;
     }
 
-    /**
-     * Starts or ends a command whose reservations count against the {@linkplain #limitUnit limit of a replayed unit},
-     * as its changes do. It has no effect on other units.
-     */
-    public void limitReservations(boolean on) {
-        if (isLimited && on != limitsReservations) {
-            heldBytes(0);
-            limitsReservations = on;
-            limitBytes += on ? RESERVATION_SLACK_BYTES : -RESERVATION_SLACK_BYTES;
-            coveredBytes = Math.min(coveredBytes, limitBytes);
-        }
-    }
-
     void endUnit() {
         isLimited = false;
-        limitsReservations = false;
+
         coveredBytes = Long.MAX_VALUE;
         rowsLeft = Integer.MAX_VALUE;
     }
@@ -133,9 +120,9 @@ public final class BatchNeeds {
     }
 
     /** Counts the stored row of a key that is loaded for writing. The batch keeps it even after a rollback. */
-    void countLoaded(byte[] row) {
-        loadedBytes += row.length;
-        count(row.length);
+    void countLoaded(long bytes) {
+        loadedBytes += bytes;
+        count(bytes);
     }
 
     /**
@@ -147,6 +134,7 @@ public final class BatchNeeds {
         for (byte[] arg : args) {
             bytes += arg.length;
         }
+        broughtBytes += bytes;
         count(bytes);
     }
 
@@ -169,18 +157,14 @@ public final class BatchNeeds {
      */
     private void requireHeapForChanges() {
         if (isLimited) {
-            if (changedBytes > limitBytes) {
-                throw new BatchTooLargeException(limitBytes);
-            }
-            coveredBytes = Math.min(limitBytes, changedBytes + SMALL_BYTES);
-            reserveReplayed.accept(coveredBytes);
+            requireHeapInReplay();
             return;
         }
         boolean force = batch.mode().isStreaming(); // a replayed command has already succeeded and cannot be refused
         long needed = heapBytes + changedBytes;
         long max = maxHeapBytes();
         if (needed > max && !force) {
-            throw new BatchTooLargeException(max);
+            throw new BatchTooLargeException(max, batch.spill.refusal());
         }
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
@@ -195,9 +179,33 @@ public final class BatchNeeds {
         coveredBytes += more;
     }
 
+    private void requireHeapInReplay() {
+        long limit = limitOfChanges();
+        if (changedBytes > limit) {
+            throw new BatchTooLargeException(limitBytes, batch.spill.refusal());
+        }
+        coveredBytes = Math.min(limit, changedBytes + SMALL_BYTES);
+        reserveReplayed.accept(coveredBytes + heapBytes);
+    }
+
+    /** Returns the heap that the changes may hold beside the reservations of the current command. */
+    long limitOfChanges() {
+        return isLimited ? limitBytes - Math.max(0, heapBytes - RESERVATION_SLACK_BYTES) : maxHeapBytes() - heapBytes;
+    }
+
+    /**
+     * Records a spill, after which the keys and commands hold this much, and returns all that stays counted. The shared
+     * heap stays reserved for the next changes.
+     */
+    long spilled(long bytes) {
+        loadedBytes = 0;
+        changedBytes = broughtBytes + bytes;
+        return changedBytes;
+    }
+
     /** Returns whether the batch has changed so much that it should commit before the next command. */
     public boolean isFull() {
-        return changedBytes > SMALL_BYTES;
+        return changedBytes > SMALL_BYTES || batch.spill.rows() != null;
     }
 
     /** Returns the estimated heap that the batch holds until it ends. */
@@ -325,10 +333,10 @@ public final class BatchNeeds {
 
     /** Sets the command's reservation to the given number of bytes, which must have been granted. */
     public void heldBytes(long bytes) {
-        long more = bytes - heapBytes;
+        boolean grows = bytes > heapBytes;
         heapBytes = bytes;
-        if (limitsReservations) {
-            count(more);
+        if (isLimited && grows) {
+            requireHeapInReplay();
         }
     }
 
@@ -343,7 +351,7 @@ public final class BatchNeeds {
     }
 
     long maxHeapBytes() {
-        return batch.settings().maxHeapBytes();
+        return isLimited ? limitBytes : batch.settings().maxHeapBytes();
     }
 
     /**
@@ -363,6 +371,7 @@ public final class BatchNeeds {
         endUnit();
         changedBytes = 0;
         loadedBytes = 0;
+        broughtBytes = 0;
         if (sharedBytes > 0) {
             batch.context.sharedHeap().releaseBytes(sharedBytes);
             sharedBytes = 0;

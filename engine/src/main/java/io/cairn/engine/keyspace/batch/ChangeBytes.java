@@ -16,6 +16,12 @@ final class ChangeBytes {
     /** The additional overhead of a changed key, which usually includes a command to log. */
     static final int KEY = 255;
 
+    /** What a key holds after a spill, apart from its rows. */
+    static final int SPILLED_KEY = 120;
+
+    /** What a command to log holds after a spill, apart from its arguments. */
+    static final int EFFECT = 100;
+
     /** The overhead of one change: the new value, its undo record and its table entries. */
     private static final int CHANGE = 105;
 

@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SplitRow;
@@ -57,6 +58,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     private final Isolation isolation;
     final BatchEvents events;
     final BatchNeeds needs = new BatchNeeds(this);
+    final BatchSpill spill = new BatchSpill(this);
     private final KeyLookups lookups = new KeyLookups();
     private final RowAccess rowAccess;
 
@@ -102,7 +104,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     }
 
     boolean isUnitChanged() {
-        return !undo.isEmpty() || modified.size() > 0;
+        return !undo.isEmpty() || modified.size() > 0 || rows.isSpilled();
     }
 
     // ---- context for commands
@@ -208,6 +210,16 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /** Returns the interface through which the current command requests resources that it did not declare. */
     public BatchNeeds needs() {
         return needs;
+    }
+
+    /**
+     * Moves the uncommitted rows to temporary files if they take much heap. The command must have no open cursor, and no
+     * {@linkplain RowAccess#writable writable} row. It must not fail with an error reply afterwards.
+     *
+     * @throws WouldBlockException if the unit must be retried in a batch of its own
+     */
+    public void spillIfLarge() {
+        spill.ifLarge();
     }
 
     // ---- keys
@@ -387,16 +399,22 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /**
      * Counts a command that changes or removes elements of a collection that is packed by size. Returns whether that
      * happens so often that the collection should move to rows.
+     *
+     * <p>The move is optional, so it is left to a later command if the batch is large. A replay counts by the time of its
+     * records. It lacks the reads that keep a collection packed, so it moves none in the in-memory store, where rows take
+     * many times the space.
      */
     public boolean countUpdate(int db, byte[] key) {
-        return !isDryRun()
-                && context.updateRates.updated(KeyHash.of(namespace(db, key), key), clock().monotonicMillis());
+        if (isDryRun() || (mode.isStreaming() && !(current().store() instanceof DiskStore))) {
+            return false;
+        }
+        return context.updateRates.updated(KeyHash.of(namespace(db, key), key), nowMillis()) && !needs.isFull();
     }
 
     /** Counts a read that would need a cursor if the collection were in rows, which is a reason to keep it packed. */
     public void countScan(int db, byte[] key, byte[] row) {
         if (MetaRow.encoding(row).isPackedBySize() && !isDryRun()) {
-            context.updateRates.scanned(KeyHash.of(namespace(db, key), key), clock().monotonicMillis());
+            context.updateRates.scanned(KeyHash.of(namespace(db, key), key), nowMillis());
         }
     }
 
@@ -417,13 +435,16 @@ public abstract sealed class CommandBatch permits CommittableBatch {
             entry = metas.add(hash, db, namespace, key, stored, isCopy);
             accessed(hash, stored, mode.areWritesQuiet());
             if (entry.original != null && isCopy) {
-                needs.countLoaded(entry.original);
+                needs.countLoaded(entry.original.length);
             }
         } else if (entry.db != db) { // after SWAPDB, so the commit would notify the wrong database's watchers
             if (entry.touched()) {
                 entry.notifyChanges(context.watches());
             }
             entry.db = db;
+        }
+        if (entry.isParked()) {
+            needs.countLoaded(metas.unpark(entry));
         }
         dependencies.read(namespace, hash, entry.row, entry);
         return entry;
@@ -491,6 +512,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
 
     /** Closes the unit and starts another. Both can be rolled back until the last one ends. */
     void nextUnit() {
+        spill.forbid();
         dependencies.endUnit(isUnitChanged());
         log.close();
     }

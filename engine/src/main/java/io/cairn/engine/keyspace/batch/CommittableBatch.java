@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -31,6 +32,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
     /** A savepoint taken before a command, for {@link #rollback}. */
     public record Mark(
             long cycle,
+            int spills,
             int undo,
             int enclosingUndo,
             int keyChanges,
@@ -114,7 +116,11 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 log.close();
             }
             if (isDirty()) {
-                current.commit(changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive()));
+                spill.beforeCommit();
+                current.commit(changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive(), spill));
+                if (spill.rows() != null) {
+                    context.spilledWrites.increment();
+                }
                 context.counted(log.changes());
             } else {
                 metas.notifyChanges(context.watches()); // even an LTRIM that trims nothing counts as a modification
@@ -251,18 +257,24 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
 
     private void clear() {
         cycle++;
-        metas.clear();
-        metaIndex.clear();
-        rows.clear();
+        clearChanges();
+        spill.forbid();
         log.clear();
-        undo.clear();
-        modified.clear();
         trash.clear();
         events.rollback(0);
-        layout.clear();
         dependencies.clear();
         replayedTo = -1;
         needs.endBatch();
+    }
+
+    private void clearChanges() {
+        metas.clear();
+        metaIndex.clear();
+        rows.clear();
+        undo.clear();
+        modified.clear();
+        layout.clear();
+        spill.clear();
     }
 
     /**
@@ -365,6 +377,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         int enclosing = undo.savepoint();
         return new Mark(
                 cycle,
+                spill.count(),
                 undo.newSavepoint(),
                 enclosing,
                 modified.size(),
@@ -375,9 +388,21 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 needs.heldBytes());
     }
 
-    /** Undoes everything since the mark, or since the last commit if that is later. Stripes stay held. */
+    /**
+     * Undoes everything since the mark, or since the last commit if that is later. Stripes stay held.
+     *
+     * @throws StorageException if a spill has mixed changes from before and after the mark; the whole unit must then be
+     *     rolled back
+     */
     public void rollback(Mark mark) {
-        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, 0, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
+        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, 0, 0, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
+        if (to.spills() != spill.count()) {
+            if (to.spills() > 0 || to.undo() > 0 || to.keyChanges() > 0) {
+                throw new StorageException(
+                        "ERR a command has failed within a large write, so the whole transaction or script is discarded");
+            }
+            clearChanges();
+        }
         rows.forgetReads();
         undo.rollback(to.undo());
         modified.rollback(to.keyChanges());
@@ -392,7 +417,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
      * that the unit changes repeatedly. Earlier savepoints remain valid.
      */
     public void release(Mark mark) {
-        if (mark.cycle() == cycle) {
+        if (mark.cycle() == cycle && mark.spills() == spill.count()) {
             needs.countSuperseded(undo.release(mark.undo(), mark.enclosingUndo()));
         }
     }
@@ -412,6 +437,21 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         if (log.effects() > 0) {
             throw new IllegalStateException("units cannot be nested");
         }
+    }
+
+    /**
+     * Lets the unit that begins now {@linkplain #spillIfLarge spill}. After a {@link WouldBlockException}, the owner must
+     * roll it back, commit, and run it again.
+     *
+     * @param isLogged whether this node logs the unit, rather than replays it
+     */
+    public void allowSpill(boolean isLogged) {
+        spill.allow(isLogged);
+    }
+
+    /** Keeps the rest of the unit from spilling, so that each of its further commands can be rolled back alone. */
+    public void forbidSpill() {
+        spill.forbid();
     }
 
     @Override
@@ -440,6 +480,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
 
     /** Closes the unit, after which it can no longer be rolled back. */
     public void endUnit() {
+        spill.forbid();
         needs.endUnit();
         dependencies.endUnit(isUnitChanged());
         log.close(); // may run out of memory, so the undo log is cleared afterwards

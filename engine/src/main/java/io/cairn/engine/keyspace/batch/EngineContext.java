@@ -41,6 +41,7 @@ public final class EngineContext {
     final KeyspaceLock keyspaceLock = new KeyspaceLock();
     final Stripes stripes = new Stripes();
     final UpdateRates updateRates = new UpdateRates();
+    final LongAdder spilledWrites = new LongAdder();
 
     /** The threads that wait for stripes. */
     final StripeQueue sleepers = new StripeQueue();
@@ -254,6 +255,11 @@ public final class EngineContext {
 
     void counted(long moreChanges) {
         changeCount.add(moreChanges);
+    }
+
+    /** Returns the number of commits whose rows went through temporary files. */
+    public long spilledWrites() {
+        return spilledWrites.sum();
     }
 
     /** Returns the number of keys deleted by expiry. */

@@ -12,10 +12,12 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One command may load more values than the heap holds, so a long row that was copied from the store is
  * <em>trimmed</em> to its head. Only the row of the key that was loaded last is also kept complete.
+ *
+ * <p>When the batch spills, the rows of its keys are <em>parked</em> in the spill, and heads take their place.
  *
  * <p><i>Confined to the owning batch's thread.</i>
  */
@@ -34,11 +38,14 @@ final class MetaOverlay {
         int db; // changes if the batch swaps databases and loads the key again
         final int namespace;
         final byte[] key;
-        final byte @Nullable [] original;
+        byte @Nullable [] original;
         private final boolean isTrimmed;
         byte @Nullable [] row;
         boolean isAssumed; // whether the original is a placeholder from a hint
         private byte @Nullable [] completeOriginal;
+        private int parkedAt = -1; // the index of the entry, while a row is parked
+        private boolean isOriginalParked;
+        private boolean isRowParked;
         private int touches;
         private int undoPosition;
         private @Nullable Runnable onChange;
@@ -51,6 +58,21 @@ final class MetaOverlay {
             this.original = original;
             this.isTrimmed = isTrimmed;
             this.row = original;
+        }
+
+        boolean isParked() {
+            return parkedAt >= 0;
+        }
+
+        /** Replaces both rows with other forms of the same rows. An unchanged entry stays unchanged. */
+        private void represent(byte @Nullable [] nextOriginal, byte @Nullable [] nextRow) {
+            boolean isChanged = changed();
+            original = nextOriginal;
+            set(isChanged ? nextRow : nextOriginal);
+        }
+
+        private long rowBytes() {
+            return (original == null ? 0L : original.length) + (row == null || !changed() ? 0 : row.length);
         }
 
         boolean changed() {
@@ -184,6 +206,9 @@ final class MetaOverlay {
     }
 
     private static final int INITIAL = 256;
+    private static final int MIN_PARKED_BYTES = 2 * SplitRow.HEAD_MAX_BYTES;
+    private static final int MAX_PARKED_BYTES = (1 << 24) - 1; // the longest that a head can describe
+
     private static final int MAX_KEPT_ORIGINALS = 256;
     private static final int MAX_KEPT_ORIGINAL_BYTES = 8 << 10;
 
@@ -193,6 +218,7 @@ final class MetaOverlay {
     private Entry[] ordered = new Entry[INITIAL / 2];
     private int size;
     private byte @Nullable [] lastStored;
+    private @Nullable Spill spill;
 
     int size() {
         return size;
@@ -236,11 +262,61 @@ final class MetaOverlay {
      */
     byte @Nullable [] untrimmed(Entry entry, KeyspaceAccess access) {
         if (!entry.isTrimmed || entry.changed()) {
-            return entry.row;
+            return unparked(entry).row;
         }
         return entry == ordered[size - 1]
                 ? lastStored
                 : access.keyspace().store().head(entry.hash, entry.namespace, entry.key, access.readOptions());
+    }
+
+    /** Moves the rows that hold a value to a spill, and returns the heap that the entries still take. */
+    long park(Spill into) {
+        spill = into;
+        long bytes = 0;
+        for (int i = 0; i < size; i++) {
+            Entry entry = ordered[i];
+            if (!entry.isParked()) {
+                byte[] original = park(into, 2L * i, entry.original);
+                byte[] row = entry.changed() ? park(into, 2L * i + 1, entry.row) : entry.row;
+                entry.isOriginalParked = original != entry.original;
+                entry.isRowParked = row != entry.row;
+                entry.parkedAt = entry.isOriginalParked || entry.isRowParked ? i : -1;
+                entry.represent(original, row);
+            }
+            bytes += ChangeBytes.SPILLED_KEY + entry.rowBytes();
+        }
+        return bytes;
+    }
+
+    private static byte @Nullable [] park(Spill into, long number, byte @Nullable [] row) {
+        if (row == null || row.length < MIN_PARKED_BYTES || row.length > MAX_PARKED_BYTES || MetaRow.inRows(row)) {
+            return row;
+        }
+        into.park(number, row);
+        return SplitRow.head(row);
+    }
+
+    /** Returns an entry if it is not parked, and otherwise a temporary copy with its real rows. */
+    Entry unparked(Entry entry) {
+        if (!entry.isParked()) {
+            return entry;
+        }
+        Spill from = Objects.requireNonNull(spill);
+        byte[] original = entry.isOriginalParked ? from.parked(2L * entry.parkedAt) : entry.original;
+        Entry copy = new Entry(entry.hash, entry.db, entry.namespace, entry.key, original, entry.isTrimmed);
+        if (entry.changed()) {
+            copy.row = entry.isRowParked ? from.parked(2L * entry.parkedAt + 1) : entry.row;
+        }
+        copy.isAssumed = entry.isAssumed;
+        return copy;
+    }
+
+    /** Moves the rows of a parked entry back to the heap, and returns their size. */
+    long unpark(Entry entry) {
+        Entry copy = unparked(entry);
+        entry.represent(copy.original, copy.row);
+        entry.parkedAt = -1;
+        return entry.rowBytes();
     }
 
     /** Notifies an active listener of every touched key. */
@@ -267,11 +343,15 @@ final class MetaOverlay {
     }
 
     /** Returns the changes of the {@link #modifiedKeys}. */
-    List<KeyChange> changes(Predicate<Entry> isSelected, KeyChange.Rows rows) {
+    List<KeyChange> changes(Predicate<Entry> isSelected, KeyChange.Rows rows, boolean isSpilled) {
         List<KeyChange> changes = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             if ((ordered[i].touched() || ordered[i].changed()) && isSelected.test(ordered[i])) {
-                changes.add(ordered[i].change(rows));
+                // After a spill, the rows on the heap do not show what has changed.
+                changes.add(
+                        isSpilled
+                                ? new KeyChange(ordered[i].key, null, ordered[i].row, true, rows)
+                                : ordered[i].change(rows));
             }
         }
         return changes;
@@ -319,6 +399,7 @@ final class MetaOverlay {
         }
         size = 0;
         lastStored = null;
+        spill = null;
     }
 
     /**
@@ -327,11 +408,14 @@ final class MetaOverlay {
      */
     void writeTo(RowBatch into, DroppedVersions trash, Predicate<Entry> isFlushed) {
         for (int i = 0; i < size; i++) {
-            Entry entry = ordered[i];
+            Entry entry = unparked(ordered[i]);
             if (entry.changed()) {
                 byte[] left = isFlushed.test(entry) ? null : entry.row;
                 trash.replaced(entry.original, left);
                 entry.writeTo(into, left);
+            }
+            if (spill != null && into.isFull()) {
+                spill.take(into);
             }
         }
     }

@@ -62,7 +62,7 @@ public final class RowAccess {
     /** A row of ROWS, SCORES or SYSTEM as the batch sees it, or null. The array must not be changed. */
     public byte @Nullable [] get(Family family, byte[] key) {
         needs.countRow();
-        byte[] own = rows.of(family).find(key);
+        byte[] own = rows.find(family, key);
         byte[] row = own == null ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
     }
@@ -127,7 +127,7 @@ public final class RowAccess {
 
     /**
      * Returns the batch's own copy of a row that {@link #get} returned, for {@link #edit}. The copy remains the key's
-     * row until the key is set or deleted, or the batch ends or rolls back.
+     * row until the key is set or deleted, or the batch ends, spills or rolls back.
      */
     public byte[] writable(Family family, byte[] key, byte[] row) {
         if (rows.of(family).find(key) == row) {
@@ -159,6 +159,10 @@ public final class RowAccess {
 
     /** The length of the row that a change replaces, or -1. Most commands have just read it, so it is cached. */
     private int storedBytes(Family family, byte[] key, byte[] next) {
+        byte[] spilled = rows.isSpilled() ? rows.find(family, key) : null;
+        if (spilled != null) {
+            return spilled == RowChanges.DELETED ? -1 : spilled.length;
+        }
         if (trash.isUnwritten(ByteBuffer.wrap(key).getLong())) {
             return -1;
         }
@@ -179,13 +183,14 @@ public final class RowAccess {
         NewerRows own = switch (family) {
             case META -> metas.isEmpty() ? null : metas;
             case EXPIRES -> null;
-            default -> rows.of(family).isEmpty() ? null : rows.of(family);
+            default -> rows.of(family).isEmpty() && !rows.isSpilled() ? null : rows.of(family);
         };
         RowCursor seen = own == null
                 ? store.cursor(family, from, to, options)
                 : GapCursor.merged(
                         () -> own,
-                        (low, high, isLimited) -> store.cursor(family, low, high, options),
+                        (low, high, isLimited) ->
+                                rows.withSpilled(store.cursor(family, low, high, options), family, low, high),
                         gaps(family),
                         from,
                         to,
@@ -214,7 +219,7 @@ public final class RowAccess {
                         .random(family, from, to, count, wanted, access.readOptions(), random));
     }
 
-    /** Returns the value types' decoded state by version. The map is cleared when the batch ends or rolls back. */
+    /** Returns the value types' decoded state by version. The map is cleared when the batch ends, spills or rolls back. */
     public Map<Long, Object> ahead() {
         return rows.ahead();
     }

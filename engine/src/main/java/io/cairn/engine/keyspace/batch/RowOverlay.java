@@ -9,6 +9,8 @@ import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.rows.RowRange;
+import io.cairn.engine.rows.Spill;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -255,12 +257,28 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
         }
     }
 
-    void drainTo(RowBatch batch) {
+    /** Adds the changes to a batch. If there is a spill, it takes them from there in parts. */
+    void drainTo(RowBatch batch, @Nullable Spill spill) {
         for (int i = 0; i < changes.size(); i++) {
             if (!changes.isNew(i) || changes.row(i) != RowChanges.DELETED) {
                 batch.change(family, changes.hash(i), changes.key(i), changes.row(i), changes.isNew(i));
             }
+            if (spill != null && batch.isFull()) {
+                spill.take(batch);
+            }
         }
+    }
+
+    /** Returns a range that contains all rows that were put, or null if there are none. */
+    @Nullable
+    RowRange puts() {
+        RowRange range = null;
+        for (int i = 0; i < changes.size(); i++) {
+            if (changes.row(i) != RowChanges.DELETED) {
+                range = RowRange.including(range, family, changes.key(i));
+            }
+        }
+        return range;
     }
 
     void clear() {

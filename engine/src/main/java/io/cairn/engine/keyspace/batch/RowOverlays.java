@@ -1,10 +1,13 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.event.Watches;
+import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.Spill;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +27,7 @@ final class RowOverlays {
     private final RandomRowBuffer drawn = new RandomRowBuffer();
     private Map<Long, Object> ahead = new HashMap<>(0);
     private final Map<Family, Gaps> gaps = new HashMap<>(0);
+    private @Nullable Spill spill; // has the older changes of elements and scores
 
     RowOverlay of(Family family) {
         return switch (family) {
@@ -34,9 +38,27 @@ final class RowOverlays {
         };
     }
 
+    /** Returns the row that the batch has given a key, or its tombstone, or null if it has not changed it. */
+    byte @Nullable [] find(Family family, byte[] key) {
+        byte[] own = of(family).find(key);
+        return own != null || spill == null ? own : spill.find(family, key);
+    }
+
+    /** Returns whether some changes are not on the heap. */
+    boolean isSpilled() {
+        return spill != null;
+    }
+
+    /** Merges the spilled changes in a range over a cursor of the store, for a {@code GapCursor}. */
+    RowCursor withSpilled(RowCursor stored, Family family, byte[] from, byte @Nullable [] to) {
+        return spill == null || !spill.mayHave(family, from, to)
+                ? stored
+                : MergedCursor.withTombstones(spill.cursor(family, from, to, key -> false), stored);
+    }
+
     /** Returns an element's row from the batch's changes or its cache, or null if it is in neither. */
     byte @Nullable [] element(byte[] key) {
-        byte[] own = rows.find(key);
+        byte[] own = find(Family.ROWS, key);
         return own == null ? kept.find(key) : own;
     }
 
@@ -53,17 +75,18 @@ final class RowOverlays {
      * {@link RandomRowBuffer#next}.
      */
     RowCursor.@Nullable Pick random(Family family, byte[] from, IntFunction<List<RowCursor.Pick>> draw) {
-        return of(family).random(() -> drawn.next(from, draw));
+        return spill != null ? null : of(family).random(() -> drawn.next(from, draw));
     }
 
     boolean isEmpty() {
-        return rows.isEmpty() && scores.isEmpty() && system.isEmpty();
+        return rows.isEmpty() && scores.isEmpty() && system.isEmpty() && spill == null;
     }
 
     void clear() {
         rows.clear();
         scores.clear();
         system.clear();
+        spill = null;
         kept.clear();
         drawn.clear();
         forgetReads();
@@ -87,13 +110,36 @@ final class RowOverlays {
         return ahead;
     }
 
+    /** Adds the new element rows, and subtracts those that they replace. */
+    void addChanges(RowSizes sizes) {
+        rows.addChanges(sizes);
+        scores.addChanges(sizes);
+    }
+
+    /** Moves the changes of elements and scores to a spill, by way of an empty batch. */
+    void spillTo(Spill into, RowBatch batch, List<Watches.Listener> listeners) {
+        spill = into;
+        drainElements(batch, listeners);
+        into.take(batch);
+        gaps(Family.ROWS).split(rows.puts());
+        gaps(Family.SCORES).split(scores.puts());
+        rows.clear();
+        scores.clear();
+        kept.clear();
+        ahead = new HashMap<>(); // it may refer to writable rows
+    }
+
     void drainTo(RowBatch batch, List<Watches.Listener> listeners) {
+        drainElements(batch, listeners);
+        system.drainTo(batch, null);
+    }
+
+    private void drainElements(RowBatch batch, List<Watches.Listener> listeners) {
         if (!listeners.isEmpty()) {
             listeners.forEach(rows::notifyChanges);
             listeners.forEach(scores::notifyChanges);
         }
-        rows.drainTo(batch);
-        scores.drainTo(batch);
-        system.drainTo(batch);
+        rows.drainTo(batch, spill);
+        scores.drainTo(batch, spill);
     }
 }

@@ -33,8 +33,8 @@ final class UpdateRates {
     private final int[] slots = new int[(BUCKET_MASK + 1) * WAYS];
 
     /** Counts an update of the key with this hash, and returns whether the key is hot. */
-    boolean updated(int hash, long monotonicMillis) {
-        int label = label(hash, monotonicMillis);
+    boolean updated(int hash, long millis) {
+        int label = label(hash, millis);
         int at = find(hash, label);
         int count = Math.min(HOT_UPDATES, count(at, label) + 1);
         slots[at] = label | count;
@@ -42,8 +42,8 @@ final class UpdateRates {
     }
 
     /** Discounts the updates that a scan of the key's elements has paid for. */
-    void scanned(int hash, long monotonicMillis) {
-        int label = label(hash, monotonicMillis);
+    void scanned(int hash, long millis) {
+        int label = label(hash, millis);
         int at = find(hash, label);
         int count = count(at, label);
         if (count > 0) {
@@ -52,8 +52,8 @@ final class UpdateRates {
     }
 
     /** Returns the tag and period of a slot. */
-    private static int label(int hash, long monotonicMillis) {
-        int period = (int) Math.floorDiv(monotonicMillis, PERIOD_MILLIS);
+    private static int label(int hash, long millis) {
+        int period = (int) Math.floorDiv(millis, PERIOD_MILLIS);
         return (hash & ~BUCKET_MASK) | ((period << COUNT_BITS) & PERIOD_MASK);
     }
 

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  *
  * @param before the stored meta row or its head, or null if the key is new
- * @param after the new meta row, or null if the key is deleted. It is a head only if the value is unchanged.
- * @param isAssumed whether {@code before} comes from a hint, on which no result may depend
+ * @param after the new meta row, or null if the key is deleted. It is a head only if the value is unchanged, or if
+ *     {@code before} is unknown.
+ * @param isAssumed whether {@code before} is unknown or comes from a hint, so that no result may depend on it
  */
 @SuppressWarnings("ArrayRecordComponent") // Changes are never compared.
 public record KeyChange(byte[] key, byte @Nullable [] before, byte @Nullable [] after, boolean isAssumed, Rows rows) {

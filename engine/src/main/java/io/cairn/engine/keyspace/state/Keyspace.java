@@ -8,6 +8,7 @@ import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.NoWal;
@@ -66,6 +67,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile long replayingFrom = Long.MAX_VALUE; // where the replayed commit in progress starts
     private volatile Divergence divergence = Divergence.unrecorded();
     private volatile @Nullable HintLog hints;
+    private volatile long spilledTo = -1;
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
@@ -364,6 +366,20 @@ public final class Keyspace implements AutoCloseable {
 
     /** Commits a batch; see the class comment. */
     public void commit(Commit commit) {
+        Spill spill = commit.spill();
+        if (spill == null) {
+            logAndWrite(commit);
+        } else {
+            diskStore().commit(spill, commit.rows(), () -> logAndWrite(commit));
+        }
+    }
+
+    /** Returns the offset after the last write that has spilled since this keyspace was opened, or -1. */
+    public long spilledTo() {
+        return spilledTo;
+    }
+
+    private void logAndWrite(Commit commit) {
         try {
             if (disk != null) {
                 disk.prefetch(commit.rows());
@@ -442,6 +458,9 @@ public final class Keyspace implements AutoCloseable {
     private void write(Commit commit) {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
+        if (commit.spill() != null) {
+            spilledTo = state.offset();
+        }
         commit.count(state);
         state.uses(commit.log().newestType());
         commit.begins();

@@ -6,6 +6,8 @@ package io.cairn.engine.keyspace.state;
  * <p><i>Immutable.</i>
  */
 public enum Step {
+    /** A large write has moved uncommitted rows to temporary files. */
+    SPILLED,
     /** A batch is about to be appended to the WAL. */
     BEFORE_APPEND,
     /** The batch is in the WAL, but its rows are not in the store. */

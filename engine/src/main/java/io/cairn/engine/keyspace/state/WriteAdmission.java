@@ -61,6 +61,7 @@ public final class WriteAdmission {
     private volatile BooleanSupplier pauseCheck = () -> false;
     private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
+    private volatile Supplier<@Nullable String> spillCheck = () -> null;
     private volatile LongSupplier capacity = () -> Long.MAX_VALUE;
     private final List<Object> defaultChecks = List.of(pauseCheck, throttleCheck, typeCheck);
     private volatile boolean isBeingWired;
@@ -148,6 +149,16 @@ public final class WriteAdmission {
     /** Sets the check whether all replicas support a module type. It must not block. */
     public void typeCheck(Function<ValueType, @Nullable String> check) {
         typeCheck = check;
+    }
+
+    /** Returns which replica could not apply a write that exceeds the heap, with the remedy, or null if all could. */
+    public @Nullable String spillRefusal() {
+        return spillCheck.get();
+    }
+
+    /** Sets the source of {@link #spillRefusal}. */
+    public void spillCheck(Supplier<@Nullable String> check) {
+        spillCheck = check;
     }
 
     /** Returns the size that no value could exceed, even if the node held nothing else. */

@@ -5,6 +5,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
@@ -12,6 +13,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.element.BatchElements;
+import io.cairn.engine.types.element.ElementRows;
 import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -21,7 +23,9 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.function.BiConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -190,16 +194,14 @@ final class ListRows {
         if (!block.isOutside()) {
             return block.copy();
         }
-        byte[] item = outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position);
+        byte[] item = outside(position);
         batch.rows().delete(Family.ROWS, outsideKey(version, position));
         return item;
     }
 
     byte[] get(long index) {
         ListBlock block = seek(head + index);
-        return block.isOutside()
-                ? outside(batch.rows().get(Family.ROWS, outsideKey(version, head + index)), version, head + index)
-                : block.copy();
+        return block.isOutside() ? outside(head + index) : block.copy();
     }
 
     private ListBlock seek(long position) {
@@ -259,7 +261,7 @@ final class ListRows {
     private void visitItem(ListBlock block, long position, ItemVisitor visitor) {
         at(block, position);
         if (block.isOutside()) {
-            byte[] item = outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position);
+            byte[] item = outside(position);
             visitor.visit(item, 0, item.length);
         } else {
             visitor.visit(block.bytes(), block.start(), block.end());
@@ -282,85 +284,110 @@ final class ListRows {
      * remain.
      */
     private void drop(long from, long to, long keptFrom, long keptTo) {
-        if (from > to) {
-            return;
-        }
-        try (ListBlocks blocks = blocks(from, to, false)) {
-            while (blocks.next()) {
-                ListBlock block = blocks.block();
-                for (long position = blocks.first(); position <= blocks.last(); position++) {
-                    if (block.seek(ListBlock.slot(position)) && block.isOutside()) {
-                        batch.rows().delete(Family.ROWS, outsideKey(version, position));
+        Slices slices = new Slices(batch);
+        for (long next = from; next <= to; slices.next()) {
+            try (ListBlocks blocks = blocks(next, to, false)) {
+                while (!slices.isFull() && blocks.next()) {
+                    ListBlock block = blocks.block();
+                    for (; next <= blocks.last(); next++) {
+                        if (block.seek(ListBlock.slot(next)) && block.isOutside()) {
+                            batch.rows().delete(Family.ROWS, outsideKey(version, next));
+                            slices.add(0);
+                        }
+                    }
+                    long number = ListBlock.number(blocks.first());
+                    if (ListBlock.number(keptFrom) > number || ListBlock.number(keptTo) < number) {
+                        batch.rows().delete(Family.ROWS, key(version, number));
+                        slices.add(0);
                     }
                 }
-                long number = ListBlock.number(blocks.first());
-                if (ListBlock.number(keptFrom) > number || ListBlock.number(keptTo) < number) {
-                    batch.rows().delete(Family.ROWS, key(version, number));
-                }
             }
         }
     }
 
+    /** Inserts an item, and moves the shorter side outwards. */
     void insert(long index, byte[] item) {
-        List<byte[]> moved = new ArrayList<>();
-        if (index <= count / 2) {
-            collect(0, index - 1, moved);
-            moved.add(item);
-            write(head - 1, moved, head - 1, count + 1);
+        boolean atHead = index <= count / 2;
+        push(atHead, ElementRows.NOTHING);
+        if (atHead) {
+            move(head + 1, head, index, 1, (position, moved) -> true);
         } else {
-            moved.add(item);
-            collect(index, count - 1, moved);
-            write(head + index, moved, head, count + 1);
+            move(head + count - 2, head + count - 1, count - 1 - index, -1, (position, moved) -> true);
         }
+        put(index, item);
     }
 
-    private void collect(long from, long to, List<byte[]> into) {
-        if (from <= to) {
-            visit(from, to, (bytes, start, end) -> into.add(Arrays.copyOfRange(bytes, start, end)));
-        }
-    }
-
-    /** Removes the items at these indices, at least one, ascending, and closes the gaps from the shorter side. */
-    void remove(long[] indices) {
-        int removed = indices.length;
-        long first = indices[0];
-        long last = indices[removed - 1];
-        boolean fromHead = last < count - 1 - first;
-        long from = fromHead ? 0 : first;
-        List<byte[]> moved = new ArrayList<>();
-        Gaps gaps = new Gaps(indices, from);
-        visit(from, fromHead ? last : count - 1, (bytes, start, end) -> {
-            if (gaps.keepsNext()) {
-                moved.add(Arrays.copyOfRange(bytes, start, end));
-            }
+    /** Removes up to {@code limit} equal items, closes the gaps from the shorter side, and returns their number. */
+    long remove(byte[] item, boolean fromTail, long limit) {
+        LongSummaryStatistics found = new LongSummaryStatistics();
+        search(item, fromTail, Long.MAX_VALUE, index -> {
+            found.accept(head + index);
+            return found.getCount() < limit;
         });
-        if (fromHead) {
-            write(head + removed, moved, head, count);
+        long removed = found.getCount();
+        long first = found.getMin();
+        long last = found.getMax();
+        Filter stays = (position, moved) -> position < first || position > last || !Arrays.equals(moved, item);
+        if (removed == 0 || removed == count) {
+            count -= removed; // the rows of an empty list are garbage
+        } else if (last - head < head + count - 1 - first) {
+            move(last - 1, last, last - head, -1, stays);
             trim(removed, count - 1);
         } else {
-            write(head + from, moved, head, count);
+            move(first + 1, first, head + count - 1 - first, 1, stays);
             trim(0, count - 1 - removed);
+        }
+        return removed;
+    }
+
+    /** Selects the items that are moved. */
+    private interface Filter {
+        boolean keeps(long position, byte[] item);
+    }
+
+    /**
+     * Reads {@code length} items from one position on, and writes those that the filter keeps from another position on.
+     *
+     * @param step 1 if both positions ascend, or -1; the target must lie behind the source in that direction
+     */
+    private void move(long source, long target, long length, int step, Filter filter) {
+        Slices slices = new Slices(batch);
+        long end = source + step * length;
+        for (long from = source, to = target; from != end; slices.next()) {
+            List<byte[]> items = new ArrayList<>();
+            try (ListBlocks blocks = step > 0 ? blocks(from, end - 1, false) : blocks(end + 1, from, true)) {
+                while (!slices.isFull() && blocks.next()) {
+                    byte[] @Nullable [] inline = inlineItems(blocks);
+                    for (; from >= blocks.first() && from <= blocks.last() && !slices.isFull(); from += step) {
+                        byte[] known = inline[ListBlock.slot(from)];
+                        byte[] item = known == null ? outside(from) : known;
+                        slices.addMoved(item.length);
+                        if (filter.keeps(from, item)) {
+                            items.add(item);
+                        }
+                    }
+                }
+            }
+            if (step < 0) {
+                Collections.reverse(items);
+            }
+            if (!items.isEmpty()) {
+                write(step > 0 ? to : to - items.size() + 1, items, head, count);
+            }
+            to += (long) step * items.size();
         }
     }
 
-    /** Reports for each successive index whether its item is kept. */
-    private static final class Gaps {
-        private final long[] indices;
-        private long index;
-        private int next;
-
-        Gaps(long[] indices, long from) {
-            this.indices = indices;
-            this.index = from;
-        }
-
-        boolean keepsNext() {
-            if (next < indices.length && indices[next] == index++) {
-                next++;
-                return false;
+    /** Returns the items of the current block by slot, without those that have their own rows. */
+    private byte[] @Nullable [] inlineItems(ListBlocks blocks) {
+        byte[] @Nullable [] items = new byte[ListBlock.SLOTS][];
+        ListBlock block = blocks.block();
+        for (long position = blocks.first(); position <= blocks.last(); position++) {
+            if (!at(block, position).isOutside()) {
+                items[ListBlock.slot(position)] = block.copy();
             }
-            return true;
         }
+        return items;
     }
 
     /**
@@ -440,22 +467,23 @@ final class ListRows {
         }
     }
 
-    void search(byte[] item, boolean fromTail, long compareMax, Lists.Matches matches) {
+    /** Passes the index of each equal item to {@code wantsMore}, until that returns false. */
+    void search(byte[] item, boolean fromTail, long compareMax, LongPredicate wantsMore) {
         long compared = Math.min(count, compareMax);
         long from = head + (fromTail ? count - compared : 0);
         boolean[] equal = new boolean[ListBlock.SLOTS];
         try (ListBlocks blocks = blocks(from, from + compared - 1, fromTail)) {
-            while (!matches.enough() && blocks.next()) {
+            while (blocks.next()) {
                 ListBlock block = blocks.block();
                 long first = blocks.first();
                 int slots = (int) (blocks.last() - first) + 1;
                 for (int i = 0; i < slots; i++) {
                     equal[i] = equals(block, first + i, item);
                 }
-                for (int i = 0; i < slots && !matches.enough(); i++) {
+                for (int i = 0; i < slots; i++) {
                     int slot = fromTail ? slots - 1 - i : i;
-                    if (equal[slot]) {
-                        matches.add(first + slot - head);
+                    if (equal[slot] && !wantsMore.test(first + slot - head)) {
+                        return;
                     }
                 }
             }
@@ -465,10 +493,10 @@ final class ListRows {
     private boolean equals(ListBlock block, long position, byte[] item) {
         at(block, position);
         if (block.isOutside()) {
-            return !ListBlock.fits(item)
-                    && Arrays.equals(
-                            item,
-                            outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position));
+            long heldBytes = batch.needs().heldBytes();
+            boolean isEqual = !ListBlock.fits(item) && Arrays.equals(item, outside(position));
+            batch.needs().heldBytes(heldBytes); // a large item is not kept
+            return isEqual;
         }
         return block.is(item);
     }
@@ -493,6 +521,10 @@ final class ListRows {
                 }
             }
         }
+    }
+
+    private byte[] outside(long position) {
+        return outside(batch.rows().get(Family.ROWS, outsideKey(version, position)), version, position);
     }
 
     private static byte[] outside(byte @Nullable [] item, long version, long position) {

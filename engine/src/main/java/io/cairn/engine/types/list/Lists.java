@@ -164,8 +164,16 @@ public final class Lists {
      *
      * @return how many were removed
      */
-    public static int remove(CommandBatch batch, int db, byte[] key, byte[] row, byte[] item, long count) {
+    public static long remove(CommandBatch batch, int db, byte[] key, byte[] row, byte[] item, long count) {
         long limit = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
+        if (MetaRow.inRows(row)) {
+            ListRows rows = new ListRows(batch, row);
+            long removed = rows.remove(item, count < 0, limit);
+            if (removed > 0) {
+                batch.set(db, key, rows.count() == 0 ? null : rows.row());
+            }
+            return removed;
+        }
         long[] found = positions(batch, row, item, count < 0, 0, limit, Long.MAX_VALUE);
         if (found.length == 0) {
             return 0;
@@ -173,15 +181,7 @@ public final class Lists {
         if (count < 0) {
             Arrays.sort(found);
         }
-        if (found.length == size(row)) {
-            batch.set(db, key, null);
-        } else if (MetaRow.inRows(row)) {
-            ListRows rows = new ListRows(batch, row);
-            rows.remove(found);
-            batch.set(db, key, rows.row());
-        } else {
-            batch.set(db, key, PackedList.without(row, found));
-        }
+        batch.set(db, key, found.length == size(row) ? null : PackedList.without(row, found));
         return found.length;
     }
 
@@ -219,7 +219,10 @@ public final class Lists {
             CommandBatch batch, byte[] row, byte[] item, boolean fromTail, long skip, long limit, long compareMax) {
         Matches matches = new Matches(batch, skip, limit);
         if (MetaRow.inRows(row)) {
-            new ListRows(batch, row).search(item, fromTail, compareMax, matches);
+            new ListRows(batch, row).search(item, fromTail, compareMax, index -> {
+                matches.add(index);
+                return !matches.enough();
+            });
         } else {
             PackedList.search(row, item, fromTail, compareMax, matches);
         }

@@ -6,6 +6,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -270,28 +271,33 @@ public final class StoredStream {
         }
         batch.needs().expectRows(before == null ? Math.min(length - keep, max) : 0);
         List<byte[]> keys = new ArrayList<>();
-        try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
-            boolean more = cursor.next();
-            while (more && mayDeleteBlock(block, keep, max - deleted)) {
-                keys.clear();
-                boolean stays = false;
-                for (; more && !stays && keys.size() < block; more = cursor.next()) {
-                    keys.add(cursor.key());
-                    stays = before != null && !cursor.id().isBefore(before);
+        Slices slices = new Slices(batch);
+        do {
+            slices.next();
+            try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
+                boolean more = cursor.next();
+                while (more && !slices.isFull() && mayDeleteBlock(block, keep, max - deleted)) {
+                    keys.clear();
+                    boolean stays = false;
+                    for (; more && !stays && keys.size() < block; more = cursor.next()) {
+                        keys.add(cursor.key());
+                        stays = before != null && !cursor.id().isBefore(before);
+                    }
+                    if (stays) {
+                        break;
+                    }
+                    for (byte[] key : keys) {
+                        batch.rows().delete(Family.ROWS, key);
+                        gone.accept(StreamRows.id(key));
+                        slices.add(0);
+                    }
+                    deleted += keys.size();
+                    length -= keys.size();
+                    firstId = length == 0 ? StreamId.ZERO : more ? cursor.id() : lost();
+                    batch.needs().expectRows(deleted);
                 }
-                if (stays) {
-                    break;
-                }
-                for (byte[] key : keys) {
-                    batch.rows().delete(Family.ROWS, key);
-                    gone.accept(StreamRows.id(key));
-                }
-                deleted += keys.size();
-                length -= keys.size();
-                firstId = length == 0 ? StreamId.ZERO : more ? cursor.id() : lost();
-                batch.needs().expectRows(deleted);
             }
-        }
+        } while (slices.isFull());
         changed |= deleted > 0;
         return deleted;
     }
@@ -326,26 +332,49 @@ public final class StoredStream {
     public long trimWhere(long keep, @Nullable StreamId before, long max, Predicate<StreamId> shouldDelete) {
         long deleted = 0;
         StreamId first = null;
-        try (EntryCursor cursor = range(firstId, StreamId.LAST, false)) {
-            boolean more = true;
-            while (more && cursor.next()) {
-                StreamId id = cursor.id();
-                more = length > keep && deleted < max && (before == null || id.isBefore(before));
-                if (more && shouldDelete.test(id)) {
-                    batch.rows().delete(Family.ROWS, cursor.key());
-                    length--;
-                    deleted++;
-                } else if (first == null) {
-                    first = id;
+        Slices slices = new Slices(batch);
+        StreamId from = firstId;
+        do {
+            slices.next();
+            try (EntryCursor cursor = range(from, StreamId.LAST, false)) {
+                boolean more = true;
+                while (more && !slices.isFull() && cursor.next()) {
+                    StreamId id = cursor.id();
+                    more = length > keep && deleted < max && (before == null || id.isBefore(before));
+                    if (more && shouldDelete.test(id)) {
+                        batch.rows().delete(Family.ROWS, cursor.key());
+                        length--;
+                        deleted++;
+                        slices.add(0);
+                        from = id;
+                    } else if (first == null) {
+                        first = id;
+                    }
                 }
             }
-        }
+        } while (slices.isFull());
         if (deleted > 0) {
             StreamFront.forget(this);
             firstId = first == null ? StreamId.ZERO : first;
             changed = true;
         }
         return deleted;
+    }
+
+    /** Deletes any number of rows in a range, and passes the key of each to {@code gone}. */
+    void deleteRows(byte[] from, byte[] to, Consumer<byte[]> gone) {
+        Slices slices = new Slices(batch);
+        for (byte[] next = from; next != null; slices.next()) {
+            try (RowCursor cursor = batch.rows().cursor(Family.ROWS, next, to)) {
+                for (cursor.seekToFirst(); cursor.valid() && !slices.isFull(); cursor.next()) {
+                    byte[] key = cursor.key();
+                    batch.rows().delete(Family.ROWS, key);
+                    gone.accept(key);
+                    slices.add(key.length);
+                }
+                next = cursor.valid() ? cursor.key() : null;
+            }
+        }
     }
 
     /** Returns whether the counts allow the next block to be deleted. This reads no rows. */

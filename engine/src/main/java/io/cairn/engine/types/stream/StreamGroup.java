@@ -8,10 +8,8 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.ElementRows;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -104,17 +102,10 @@ public final class StreamGroup {
             StreamRows.QUEUED
         };
         for (byte kind : kinds) {
-            deleteAll(StreamRows.scope(stream.version, kind, name));
+            byte[] scope = StreamRows.scope(stream.version, kind, name);
+            stream.deleteRows(scope, StreamRows.prefixEnd(scope), key -> {});
         }
         stream.batch.rows().delete(Family.ROWS, StreamRows.groupKey(stream.version, name));
-    }
-
-    private void deleteAll(byte[] scope) {
-        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                stream.batch.rows().delete(Family.ROWS, cursor.key());
-            }
-        }
     }
 
     // ---- consumers
@@ -165,12 +156,13 @@ public final class StreamGroup {
     /** Deletes a consumer with its pending entries. */
     public void delete(StreamConsumer consumer) {
         stream.batch.needs().expectRows(2 * consumer.pending());
-        List<StreamId> claimed = new ArrayList<>();
-        visitClaimed(consumer, StreamId.ZERO, StreamId.LAST, entry -> claimed.add(entry.id()));
-        for (StreamId id : claimed) {
-            remove(id, consumer.name());
+        byte[] claims = StreamRows.claims(stream.version, name, consumer.name());
+        if (consumer.pending() > 0) {
+            stream.deleteRows(claims, StreamRows.prefixEnd(claims), claim -> {
+                removePending(StreamRows.id(claim));
+                pending--;
+            });
         }
-        pending -= claimed.size();
         stream.batch.rows().delete(Family.ROWS, consumerKey(consumer.name()));
         known.remove(ByteBuffer.wrap(consumer.name()));
         consumerCount--;
@@ -295,7 +287,8 @@ public final class StreamGroup {
             stream.batch.rows().delete(Family.ROWS, key(StreamRows.NACKED, id));
             stream.batch.rows().delete(Family.ROWS, StreamRows.queuedKey(stream.version, name, entry.nackNumber(), id));
         } else {
-            remove(id, entry.consumer());
+            removePending(id);
+            stream.batch.rows().delete(Family.ROWS, claimKey(id, entry.consumer()));
             owner(entry).pending(-1);
         }
     }
@@ -308,14 +301,16 @@ public final class StreamGroup {
         return owner;
     }
 
-    private void remove(StreamId id, byte[] consumer) {
+    private void removePending(StreamId id) {
         byte[] key = key(StreamRows.PENDING, id);
         byte[] row = stream.batch.rows().get(Family.ROWS, key);
-        if (row != null && !StreamRows.isNamed(row)) {
+        if (row == null) {
+            throw notPending(id);
+        }
+        if (!StreamRows.isNamed(row)) {
             stream.batch.rows().delete(Family.ROWS, key(StreamRows.OWNER, id));
         }
         stream.batch.rows().delete(Family.ROWS, key);
-        stream.batch.rows().delete(Family.ROWS, claimKey(id, consumer));
     }
 
     /** Visits the pending entries between two IDs, both inclusive, until the visitor returns false. */
@@ -344,14 +339,18 @@ public final class StreamGroup {
                 StreamId id = StreamRows.id(cursor.key());
                 PendingEntry entry = pending(id);
                 if (entry == null) {
-                    throw new StorageException("stream of version " + stream.version
-                            + " has a claim on an entry that is not pending: " + id);
+                    throw notPending(id);
                 }
                 if (!visitor.test(entry)) {
                     return;
                 }
             }
         }
+    }
+
+    private StorageException notPending(StreamId id) {
+        return new StorageException(
+                "stream of version " + stream.version + " has a claim on an entry that is not pending: " + id);
     }
 
     /** Returns the ID of the first or last pending entry. There must be at least one. */

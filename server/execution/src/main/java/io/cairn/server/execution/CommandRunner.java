@@ -7,6 +7,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Flag;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
@@ -81,6 +82,10 @@ public final class CommandRunner {
      * @throws CommandException if the command fails; its changes are rolled back
      */
     Reply runWithin(CommittableBatch batch, Session session, CommandTable.Entry entry, byte[][] args) {
+        if (entry.is(Flag.REMOTE)) {
+            batch.forbidSpill(); // from here on, a failure must not discard the earlier commands
+        }
+        batch.spillIfLarge();
         long start = Stopwatch.nanos();
         CommittableBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();

@@ -259,23 +259,19 @@ final class SmallHeapIT {
     /** A short value is part of its key's row, which the batch keeps until the commit. */
     @Test
     @Tag("full")
-    void countsTheShortValuesThatAScriptDeletesOrFailsToChange() throws IOException {
+    void spillsTheShortValuesThatAScriptDeletesOrFailsToChange() throws IOException {
         String fill = "local v = string.rep('v', 380) for i = 1, 1000 do redis.call('SET', ARGV[1] .. ':' .. i, v) end";
         String delete = "for n = 1, ARGV[1] do for i = 1, 1000 do redis.call('DEL', n .. ':' .. i) end end";
         try (RemoteSubject client = new RemoteSubject(port)) {
-            for (int n = 1; n <= 30; n++) {
+            for (int n = 1; n <= 50; n++) {
                 client.call("EVAL", fill, "0", Integer.toString(n));
             }
-            String reply = client.call("EVAL", delete, "0", "30").toString();
-            assertTrue(reply.contains("write batch too large"), reply);
-            for (int n = 31; n <= 50; n++) {
-                client.call("EVAL", fill, "0", Integer.toString(n));
-            }
-            String fail = "for n = 1, 50 do for i = 1, 1000 do redis.pcall('LPUSH', n .. ':' .. i, 'x') end end";
-            reply = client.call("EVAL", fail, "0").toString();
-            assertTrue(reply.contains("write batch too large"), reply);
-            client.call("EVAL", delete, "0", "10");
-            assertEquals(40_000L, client.call("DBSIZE"));
+            String fail =
+                    "for n = 1, 50 do for i = 1, 1000 do redis.pcall('LPUSH', n .. ':' .. i, 'x') end end return 1";
+            assertEquals(1L, client.call("EVAL", fail, "0"));
+            client.call("EVAL", delete, "0", "30");
+            assertEquals(20_000L, client.call("DBSIZE"));
+            assertTrue(client.call("INFO", "stats").toString().contains("spilled_writes:2"));
         }
     }
 

@@ -64,6 +64,10 @@ public final class JavaCommand {
     public static List<String> of(List<String> flags, String mainClass, List<String> arguments) {
         List<String> all = new ArrayList<>(List.of("-XX:SharedArchiveFile=" + Archive.FILE, "-Xlog:cds*=off"));
         all.addAll(RandomStalls.childOptions());
+        Long spillBytes = Long.getLong("cairn.spill.bytes");
+        if (spillBytes != null) {
+            all.add("-Dcairn.spill.bytes=" + spillBytes);
+        }
         all.addAll(flags);
         return withoutArchive(all, mainClass, arguments);
     }

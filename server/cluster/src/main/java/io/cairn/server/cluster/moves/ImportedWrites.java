@@ -8,6 +8,8 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.CommandPrefetcher;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
@@ -86,7 +88,21 @@ final class ImportedWrites {
             throw new CommandException("ERR DB index is out of range");
         }
         lock(move, entry, db, args);
-        executor.execute(batch, db, args);
+        CommittableBatch.Mark mark = batch.mark();
+        try {
+            batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), bytes -> {});
+            batch.allowSpill(true);
+            executor.execute(batch, db, args);
+        } catch (WouldBlockException e) {
+            if (commands == 0) {
+                throw e;
+            }
+            batch.rollback(mark);
+            commit();
+            run(move, session, db, args); // it spills, which needs a batch of its own
+            return;
+        }
+        batch.needs().heldBytes(0);
         batch.passOn(db, args);
         batch.endUnit();
         if (++commands >= COMMANDS_PER_COMMIT || batch.needs().isFull()) {

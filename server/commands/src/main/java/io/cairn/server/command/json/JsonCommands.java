@@ -76,19 +76,14 @@ public final class JsonCommands {
         return Command.of(name, arity, call -> run(handler, call)).group(GROUP);
     }
 
-    /** Parsed values, matches and regular expressions can take far more heap than the changes of a command. */
     private static Reply run(Function<JsonCall, Reply> handler, Call call) {
-        call.batch().needs().limitReservations(true);
-        try {
-            JsonCall json = new JsonCall(call);
-            Reply reply = handler.apply(json);
-            if (json.rules.needsPlainLog()) {
-                json.plainCommands.forEach(call::propagate);
-            }
-            return reply;
-        } finally {
-            call.batch().needs().limitReservations(false);
+
+        JsonCall json = new JsonCall(call);
+        Reply reply = handler.apply(json);
+        if (json.rules.needsPlainLog()) {
+            json.plainCommands.forEach(call::propagate);
         }
+        return reply;
     }
 
     private static Command.Builder read(String name, int arity, Function<JsonCall, Reply> handler) {

@@ -135,7 +135,7 @@ final class ListItems {
         if (row == null) {
             return Reply.ZERO;
         }
-        int removed = Lists.remove(call.batch(), call.db(), call.arg(1), row, call.arg(3), count);
+        long removed = Lists.remove(call.batch(), call.db(), call.arg(1), row, call.arg(3), count);
         if (removed > 0) {
             call.notifyTaken(Event.LIST, "lrem", call.arg(1));
             call.changed(removed);

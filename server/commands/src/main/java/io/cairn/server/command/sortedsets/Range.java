@@ -25,21 +25,47 @@ interface Range {
         return true;
     }
 
+    /** Returns the range of the other members, after some but not all have been removed from a set of this size. */
+    default Range rest(long size) {
+        return this;
+    }
+
     /** A range of ranks, counted in the direction of iteration. Negative ranks count from the end. */
     static Range ranks(Call call, int firstIndex, int lastIndex, boolean reverse) {
-        long first = call.integer(firstIndex);
-        long last = call.integer(lastIndex);
-        return (batch, row, offset) -> {
+        return new ByRank(call.integer(firstIndex), call.integer(lastIndex), reverse);
+    }
+
+    /**
+     * A range of ranks, both inclusive.
+     *
+     * <p><i>Immutable.</i>
+     */
+    record ByRank(long first, long last, boolean reverse) implements Range {
+        @Override
+        public ScoredCursor open(CommandBatch batch, byte[] row, long offset) {
             long size = SortedSets.size(row);
-            long from = Math.max(0, first < 0 ? first + size : first) + offset;
-            long to = Math.min(size - 1, last < 0 ? last + size : last);
+            long from = from(size) + offset;
+            long to = to(size);
             if (from > to) {
                 return ScoredCursor.empty();
             }
             return reverse
                     ? SortedSets.byRank(batch, row, size - 1 - to, size - 1 - from, true)
                     : SortedSets.byRank(batch, row, from, to, false);
-        };
+        }
+
+        @Override
+        public Range rest(long size) {
+            return new ByRank(from(size), to(size) - size, reverse);
+        }
+
+        private long from(long size) {
+            return Math.max(0, first < 0 ? first + size : first);
+        }
+
+        private long to(long size) {
+            return Math.min(size - 1, last < 0 ? last + size : last);
+        }
     }
 
     /** A range of scores, in ascending or descending order. */

@@ -4,10 +4,15 @@ import static io.cairn.server.command.KeySpec.Access.DELETE;
 import static io.cairn.server.command.KeySpec.Access.RW;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.types.element.Scored;
 import io.cairn.engine.types.zset.ScoredCursor;
 import io.cairn.engine.types.zset.SortedSetEdit;
+import io.cairn.engine.types.zset.SortedSets;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
@@ -16,6 +21,7 @@ import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Commands that remove a range of members.
@@ -42,27 +48,48 @@ final class RangeRemovals {
 
     private static Reply remove(Call call, String event, Range range) {
         byte[] row = call.write(1, ValueType.ZSET);
-        if (row == null) {
-            return Reply.ZERO;
+        long removed = row == null ? 0 : removeRange(call, call.arg(1), row, range);
+        if (removed > 0) {
+            call.notifyTaken(Event.SORTED_SET, event, call.arg(1));
+            call.changed(removed);
         }
-        List<Scored> members = new ArrayList<>();
-        try (ScoredCursor cursor = range.open(call.batch(), row, 0)) {
-            while (cursor.next()) {
-                members.add(cursor.current());
+        return Reply.integer(removed);
+    }
+
+    /** Removes any number of members, and returns that number. They are logged if the range is not certain. */
+    static long removeRange(Call call, byte[] key, byte[] first, Range whole) {
+        CommandBatch batch = call.batch();
+        boolean isLogged = !batch.mode().isStreaming() && !whole.isCertain(batch, first);
+        HeapReservation logged = batch.needs().gather(0);
+        Slices slices = new Slices(batch);
+        Range range = whole;
+        long removed = 0;
+        for (byte[] row = first; ; row = Objects.requireNonNull(batch.write(call.db(), key))) {
+            List<Scored> members = new ArrayList<>();
+            boolean hasMore;
+            try (ScoredCursor cursor = range.open(batch, row, 0)) {
+                while ((hasMore = cursor.next()) && !(slices.isFull() && MetaRow.inRows(row))) {
+                    Scored member = cursor.current();
+                    members.add(member);
+                    slices.add(member.member().length);
+                }
             }
+            if (members.isEmpty()) {
+                return removed;
+            }
+            SortedSetEdit edit = new SortedSetEdit(batch, call.db(), key, row);
+            edit.removeAll(members);
+            edit.finish();
+            removed += members.size();
+            if (isLogged) {
+                members.forEach(member -> logged.addNew(2L * member.member().length));
+                SortedSetEffects.removed(call, key, members);
+            }
+            if (!hasMore) {
+                return removed;
+            }
+            range = range.rest(SortedSets.size(row));
+            slices.next();
         }
-        if (members.isEmpty()) {
-            return Reply.ZERO;
-        }
-        boolean certain = range.isCertain(call.batch(), row);
-        SortedSetEdit edit = new SortedSetEdit(call.batch(), call.db(), call.arg(1), row);
-        edit.removeAll(members);
-        edit.finish();
-        call.notifyTaken(Event.SORTED_SET, event, call.arg(1));
-        if (!certain) {
-            SortedSetEffects.removed(call, call.arg(1), members);
-        }
-        call.changed(members.size());
-        return Reply.integer(members.size());
     }
 }

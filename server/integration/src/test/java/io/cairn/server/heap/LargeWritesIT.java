@@ -1,0 +1,197 @@
+package io.cairn.server.heap;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.keyspace.state.Step;
+import io.cairn.server.replication.CapabilityFilter;
+import io.cairn.testing.nodes.CrashingServer;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.FaultyDisk;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** A write that spills is atomic, blocks only its keys, and never reaches a replica that cannot apply it. */
+class LargeWritesIT {
+    private static final int MEMBERS = 30_000;
+    private static final Object[] REMOVAL = {"ZREMRANGEBYSCORE", "z", 10, "(" + (MEMBERS - 10)};
+    private static final String REMOVED = Integer.toString(MEMBERS - 20);
+    private static final String SMALL_HEAP = "-Xmx44m";
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    /** Starts a node in this process that gives a write 6 MB. */
+    private Node limited(String... directives) throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS, directives).start();
+        node.server().context().configure(settings -> settings.withMaxHeapBytes(6 << 20));
+        return node;
+    }
+
+    private static Node filled(Node node) throws IOException {
+        for (int from = 0; from < MEMBERS; from += 1000) {
+            assertEquals(
+                    "1000",
+                    node.reply(Stream.concat(
+                                    Stream.of("ZADD", "z"),
+                                    IntStream.range(from, from + 1000).boxed().flatMap(i -> Stream.of(i, "m" + i)))
+                            .toArray()));
+        }
+        return node;
+    }
+
+    private static void assertMembers(int count, Node node) throws IOException {
+        try (RespClient client = node.connect()) {
+            assertEquals((long) count, client.call("ZCARD", "z"));
+            assertEquals(count, client.list("ZRANGE", "z", 0, -1).size());
+            assertEquals(count == MEMBERS, client.call("ZSCORE", "z", "m10") != null);
+        }
+    }
+
+    @Test
+    void otherKeysAndSnapshotsDoNotWaitAndSeeNothingOfIt() throws Exception {
+        Node primary = filled(limited());
+        CountDownLatch spilled = new CountDownLatch(1);
+        CompletableFuture<Void> resumed = new CompletableFuture<>();
+        primary.observe(step -> {
+            if (step == Step.SPILLED) {
+                spilled.countDown();
+                resumed.join();
+            }
+        });
+        try (RespClient writer = primary.connect()) {
+            writer.send(REMOVAL);
+            writer.flush();
+            Node replica = testbed.add(Program.IN_PROCESS);
+            try {
+                spilled.await();
+                assertEquals("OK", primary.reply("SET", "other", 1));
+                replica.startAsReplicaOf(primary).awaitReply("1", "EXISTS", "other");
+                assertMembers(MEMBERS, replica);
+            } finally {
+                resumed.complete(null);
+            }
+            assertEquals(REMOVED, Endpoint.format(writer.receive()));
+            Await.awaitInSync(primary::info, replica::info);
+            assertMembers(20, replica);
+            assertMembers(20, primary);
+        }
+    }
+
+    @Test
+    void aCrashLeavesNothingBeforeTheAppendAndEverythingAfterIt() throws Exception {
+        Node node = filled(testbed.add(Program.IN_PROCESS).start());
+        node.stop();
+        for (Step step : List.of(Step.SPILLED, Step.BEFORE_CACHE_UPDATE)) {
+            node.program(CrashingServer.PROGRAM.withOptions(
+                    SMALL_HEAP, "-Dcrash.step=" + step, "-Dcrash.passage=1", "-Dcrash.way=HALT"));
+            assertMembers(MEMBERS, node.start());
+            assertThrows(IOException.class, () -> node.call(REMOVAL));
+            assertEquals(CrashingServer.HALTED, node.awaitExit());
+        }
+        assertMembers(
+                20, node.program(CrashingServer.PROGRAM.withOptions(SMALL_HEAP)).start());
+    }
+
+    @Test
+    void aFullDiskRefusesItOrDelaysItsFlush() throws Exception {
+        Node node = filled(testbed.add(CrashingServer.PROGRAM.withOptions(SMALL_HEAP))
+                .withFaultyDisk()
+                .start());
+        for (String files : List.of("/spill-", "/scores.sst", "/wal/")) {
+            node.disk().failFiles(FaultyDisk.Call.WRITE, files, FaultyDisk.ENOSPC);
+            assertInstanceOf(RespClient.Failure.class, node.call(REMOVAL), files);
+            assertMembers(MEMBERS, node);
+            node.disk().healFiles();
+            node.awaitReply("OK", "SET", "other", 1);
+        }
+        node.disk().failFiles(FaultyDisk.Call.WRITE, "/store/0", FaultyDisk.ENOSPC);
+        assertEquals(REMOVED, node.reply(REMOVAL));
+        assertMembers(20, node);
+        node.disk().healFiles();
+        node.awaitReply("OK", "SAVE");
+        assertMembers(20, node);
+        node.kill();
+        assertMembers(20, node.start());
+    }
+
+    @Test
+    void aScriptThatIsAbortedOrRetriedLeavesNoTrace() throws Exception {
+        Node node = filled(limited());
+        String removal = "redis.call('SET', 'a', 1) local n = redis.call('ZREMRANGEBYRANK', 'z', 10, -11) ";
+        String reply = node.reply("EVAL", removal + "for i = 1, 1e6 do redis.call('SET', i, i) end", 0);
+        assertTrue(reply.contains("write batch too large"), reply);
+        assertEquals("1", node.reply("DBSIZE"));
+        assertMembers(MEMBERS, node);
+        assertEquals(REMOVED, node.reply("EVAL", removal + "redis.call('SWAPDB', 1, 2) return n", 0));
+        assertMembers(20, node);
+    }
+
+    @Test
+    void indexesWatchersAndBlockedClientsSeeTheKeysOfATransaction() throws Exception {
+        Node node = limited();
+        int keys = 5000;
+        try (RespClient writer = node.connect();
+                RespClient watcher = node.connect();
+                RespClient blocked = node.connect()) {
+            writer.succeed("FT.CREATE", "index", "SCHEMA", "n", "NUMERIC");
+            for (int i = 0; i < keys; i++) {
+                writer.succeed("HSET", "h" + i, "n", 0, "text", "x".repeat(i % 2 == 0 ? 300 : 1900));
+            }
+            watcher.succeed("WATCH", "h0");
+            blocked.send("BLPOP", "list", 0);
+            blocked.flush();
+            node.awaitReply("blocked_clients:1", "INFO", "clients");
+            writer.succeed("MULTI");
+            writer.succeed("RPUSH", "list", "y".repeat(100));
+            for (int i = 0; i < keys; i++) {
+                writer.succeed("HINCRBY", "h" + i, "n", 1);
+            }
+            assertEquals(keys + 1, writer.list("EXEC").size());
+            assertEquals(1, node.server().context().spilledWrites());
+            assertTrue(Endpoint.format(blocked.receive()).contains("y".repeat(100)));
+            watcher.succeed("MULTI");
+            assertNull(watcher.call("EXEC"));
+            assertEquals(List.of((long) keys), writer.list("FT.SEARCH", "index", "@n:[1 1]", "LIMIT", 0, 0));
+        }
+    }
+
+    @Test
+    void anEarlierReleaseInAChainMakesThePrimaryRefuseItAndLaterGetsAFullResync() throws Exception {
+        Node primary = filled(limited());
+        Node middle = testbed.add(Program.IN_PROCESS).startAsReplicaOf(primary);
+        Node earlier = testbed.add(Program.IN_PROCESS).start();
+        CapabilityFilter toMiddle = testbed.closeLater(new CapabilityFilter(middle.port(), "large-writes"));
+        CapabilityFilter toPrimary = testbed.closeLater(new CapabilityFilter(primary.port(), "large-writes"));
+        for (Node named : List.of(middle, earlier)) {
+            earlier.call("REPLICAOF", "127.0.0.1", (named == middle ? toMiddle : toPrimary).port());
+            Await.awaitText(
+                    named.address(),
+                    () -> String.valueOf(primary.server().context().admission().spillRefusal()));
+            String reply = primary.reply(REMOVAL);
+            assertTrue(reply.contains("write batch too large") && reply.contains(named.address()), reply);
+            assertMembers(MEMBERS, primary);
+        }
+        Await.awaitInSync(primary::info, earlier::info);
+        earlier.stop();
+        primary.awaitReply(REMOVED, REMOVAL);
+        earlier.start("--replicaof", "127.0.0.1", Integer.toString(toPrimary.port()));
+        primary.awaitInfo("psync_unsupported_type:1");
+        Await.awaitInSync(primary::info, earlier::info);
+        assertMembers(20, earlier);
+    }
+}
