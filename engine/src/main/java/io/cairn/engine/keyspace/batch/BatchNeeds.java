@@ -73,6 +73,10 @@ public final class BatchNeeds {
         isLimited = true;
     }
 
+    boolean isReplayed() {
+        return isLimited;
+    }
+
     void endUnit() {
         isLimited = false;
 

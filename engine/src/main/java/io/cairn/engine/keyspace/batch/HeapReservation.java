@@ -27,14 +27,14 @@ public final class HeapReservation {
 
     /**
      * Counts an element of {@code bytes} bytes that was read from rows. A large one has already been reserved by its
-     * reader.
+     * reader, except in a replay.
      *
      * @throws io.cairn.engine.rows.WouldBlockException if the command has not been granted enough heap; it must be
      *     aborted
      * @throws io.cairn.engine.rows.StorageException if the amount exceeds the total budget
      */
     public void add(long bytes) {
-        addNew(bytes > BatchNeeds.SMALL_BYTES ? 0 : bytes);
+        addNew(bytes > BatchNeeds.SMALL_BYTES && !wants.isReplayed() ? 0 : bytes);
     }
 
     /** Like {@link #add}, for an element that was not read from rows. */
