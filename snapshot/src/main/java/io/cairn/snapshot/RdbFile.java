@@ -11,7 +11,11 @@ import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
+import io.cairn.snapshot.rdb.ValkeyLz4Stream;
+import java.io.BufferedInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,7 +135,7 @@ public final class RdbFile {
     }
 
     /**
-     * Loads a file. Bytes after the RDB data are counted but not read.
+     * Loads a file, which Valkey may have compressed. Bytes after the RDB data are counted but not read.
      *
      * @throws RdbException if the file cannot be loaded; the sink may already have received keys
      */
@@ -144,9 +148,17 @@ public final class RdbFile {
             Path file, EntrySink sink, RdbEvents events, RdbReadOptions options, long position, int selectedDb)
             throws IOException {
         try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-            RdbReader reader = new RdbReader(RdbInput.from(channel), options);
+            InputStream stored = new BufferedInputStream(Channels.newInputStream(channel));
+            boolean isCompressed = ValkeyLz4Stream.isNext(stored);
+            InputStream in = isCompressed ? new ValkeyLz4Stream(stored) : stored;
+            RdbReader reader =
+                    new RdbReader(RdbInput.from(in), options.withChecksum(options.checksum() && !isCompressed));
             reader.resumeAfter(position, selectedDb);
-            long bytes = reader.read(sink, events);
+            long rdbBytes = reader.read(sink, events);
+            if (isCompressed && (reader.rest().hasRemaining() || in.read() >= 0)) {
+                throw new IOException("its LZ4 frame continues after the end of the RDB data");
+            }
+            long bytes = isCompressed ? channel.size() : rdbBytes;
             return new Loaded(reader.version(), bytes, reader.keys(), reader.emptyKeys(), channel.size() - bytes);
         }
     }

@@ -3,13 +3,16 @@ package io.cairn.server.load;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDiff;
+import io.cairn.snapshot.rdb.CorruptRdbException;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.dataset.Peers;
@@ -21,12 +24,14 @@ import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
+import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -201,7 +206,8 @@ final class LoadIT {
             {"\0\0\0\0", "is not a dump file"},
             {"{\"k\": \"v\"}", "it begins with \"{\"k\": \"v\"}\""},
             {"\u001f\u008b\b", "compressed with gzip"},
-            {"VCS\1\1\0\1", "save it again with rdbcompression yes"},
+            {"VCS\1\1\0\1", "the LZ4 frame ends too early"},
+            {"VCS\1\2\0\1", "save it again with rdbcompression yes"},
             {"REDIS0017\0\1k\1v\41\1b\1", "RDB type 33 (Roaring bitmap) is not supported"},
             {"VALKEY081\0\1k\1v\u00f2*1", "RDB opcode 242 (embedded command) is not supported"},
             {"REDIS0099", "version 99 is not supported"},
@@ -270,5 +276,44 @@ final class LoadIT {
         assertHolds();
         assertLoads(write("SET k v", UTF_8));
         assertHolds("k", "v");
+    }
+
+    /** The file follows the description of the format, because no release of Valkey that writes it is among the peers. */
+    @Test
+    void everyReaderOfDumpFilesTakesValkeysLz4() throws IOException {
+        Path plain = directory.resolve("dump.rdb");
+        try (RedisProcess redis = RedisProcess.start(directory, "--rdbcompression", "no");
+                RespClient client = redis.client()) {
+            RandomDump.of(5, 200).drain(Peers.filling(client));
+            client.succeed("SAVE");
+        }
+        byte[] rdb = Files.readAllBytes(plain);
+        rdb[rdb.length - 1] ^= 1; // the checksums of the frame replace the CRC64
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        bytes.write("VCS\1\1\0\1".getBytes(UTF_8));
+        try (OutputStream frame = new LZ4FrameOutputStream(
+                bytes,
+                LZ4FrameOutputStream.BLOCKSIZE.SIZE_64KB,
+                LZ4FrameOutputStream.FLG.Bits.BLOCK_INDEPENDENCE,
+                LZ4FrameOutputStream.FLG.Bits.CONTENT_CHECKSUM)) {
+            frame.write(rdb);
+        }
+        byte[] compressed = bytes.toByteArray();
+        Path file = Files.write(directory.resolve("valkey.rdb"), compressed);
+
+        CommandRun.of("rdb", "diff", plain, file).exited(0);
+        CommandRun.of("rdb", "report", file).exited(0);
+        assertLoads(file);
+        assertServes(plain);
+
+        LocalFiles.deleteRecursively(directory.resolve("data"));
+        Files.copy(file, Files.createDirectory(directory.resolve("data")).resolve("ours.rdb"));
+        assertServes(plain); // the first start loads the file, and SAVE replaces it
+
+        compressed[compressed.length - 1] ^= 1;
+        Files.write(file, compressed);
+        LocalFiles.deleteRecursively(directory.resolve("data"));
+        assertRefused("fails the checksum of its content", file.toString());
+        assertThrows(CorruptRdbException.class, () -> read(file, new DumpDiff(), true));
     }
 }

@@ -17,6 +17,7 @@ import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.snapshot.rdb.ValkeyLz4Stream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -135,7 +136,10 @@ public final class DumpFile implements SnapshotSource {
             }
         }
         String magic = new String(begin, StandardCharsets.ISO_8859_1);
-        if (!magic.equals("REDIS") && !magic.equals("VALKE") && !(magic.isEmpty() && Files.isRegularFile(file))) {
+        if (!magic.equals("REDIS")
+                && !magic.equals("VALKE")
+                && !magic.equals(ValkeyLz4Stream.MAGIC.substring(0, MAGIC_BYTES))
+                && !(magic.isEmpty() && Files.isRegularFile(file))) {
             throw new IOException(
                     "dbfilename names " + file + ", which is not a dump file and will not be overwritten");
         }

@@ -5,6 +5,7 @@ import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbInput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbReader;
+import io.cairn.snapshot.rdb.ValkeyLz4Stream;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
 import java.io.EOFException;
@@ -19,7 +20,7 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.ZipException;
 
 /**
- * Reads a dump file that may be compressed with gzip. Positions refer to the uncompressed bytes.
+ * Reads a dump file that may be compressed with gzip, or by Valkey with LZ4. Positions refer to the uncompressed bytes.
  *
  * <p><i>Confined to the reading thread; any thread may call {@link #share}.</i>
  */
@@ -56,8 +57,7 @@ public final class DumpReader {
     }
 
     boolean isCompressed() throws IOException {
-        head();
-        return isGzip;
+        return head().startsWith(ValkeyLz4Stream.MAGIC) || isGzip;
     }
 
     /** Opens the file only once, because it may be a pipe. */
@@ -68,11 +68,15 @@ public final class DumpReader {
             in.mark(2);
             isGzip = (in.read() | in.read() << Byte.SIZE) == GZIPInputStream.GZIP_MAGIC;
             in.reset();
-            return isGzip ? new GZIPInputStream(in, BUFFER_BYTES) : in;
+            return isGzip ? new BufferedInputStream(new GZIPInputStream(in, BUFFER_BYTES)) : in;
         } catch (IOException e) {
             in.close();
             throw e;
         }
+    }
+
+    private static InputStream withoutLz4(InputStream in) throws IOException {
+        return ValkeyLz4Stream.isNext(in) ? new ValkeyLz4Stream(in) : in;
     }
 
     private final class Counted extends FilterInputStream {
@@ -95,7 +99,7 @@ public final class DumpReader {
         }
     }
 
-    /** The first bytes, after decompression if that succeeds. */
+    /** The first bytes, after decompression with gzip if that succeeds. */
     private String head() throws IOException {
         try (InputStream in = open()) {
             return new String(in.readNBytes(PROBE_BYTES), StandardCharsets.ISO_8859_1);
@@ -132,20 +136,23 @@ public final class DumpReader {
             throw new IOException(fileBytes == 0 ? "it is empty" : "it is not a dump file");
         }
         try (InputStream in = open()) {
-            new RdbReader(RdbInput.from(in), RdbReadOptions.DEFAULT.withBufferBytes(PROBE_BYTES)).readHeader();
+            new RdbReader(RdbInput.from(withoutLz4(in)), RdbReadOptions.DEFAULT.withBufferBytes(PROBE_BYTES))
+                    .readHeader();
         }
     }
 
     /**
-     * Reads the file to its end, so that the checksum of gzip is verified too.
+     * Reads the file to its end, so that the checksum of gzip or LZ4 is verified too.
      *
      * @param position where to resume, or 0; see {@link RdbReader#resumeAfter}
      * @throws IOException if the file is invalid; the message does not name it
      */
     public Extent read(EntrySink sink, RdbEvents events, RdbReadOptions options, long position, int db)
             throws IOException {
-        try (InputStream in = open()) {
-            RdbReader reader = new RdbReader(RdbInput.from(in), options);
+        try (InputStream stored = open();
+                InputStream in = withoutLz4(stored)) {
+            RdbReader reader = new RdbReader(
+                    RdbInput.from(in), in instanceof ValkeyLz4Stream ? options.withChecksum(false) : options);
             reader.resumeAfter(position, db);
             long bytes = reader.read(sink, events);
             byte[] rest = new byte[reader.rest().remaining()];

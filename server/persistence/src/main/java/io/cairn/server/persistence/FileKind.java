@@ -1,5 +1,6 @@
 package io.cairn.server.persistence;
 
+import io.cairn.snapshot.rdb.ValkeyLz4Stream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.Charset;
@@ -43,7 +44,7 @@ record FileKind(Form form, int start, Charset charset) {
     private static final String TAR = "tar";
     private static final String VALKEY_STREAM = "vcs";
     private static final int TAR_MAGIC_POSITION = 257;
-    private static final int MAGIC_BYTES = 6;
+    private static final int MAGIC_BYTES = 7;
     private static final Map<String, String> PACKED = Map.of(
             "\u001f\u008b",
             GZIP,
@@ -105,7 +106,7 @@ record FileKind(Form form, int start, Charset charset) {
 
     /** Whether bytes, given in ISO 8859-1, begin with the magic number of an RDB. */
     static boolean isSnapshot(String raw) {
-        return raw.startsWith("REDIS") || raw.startsWith("VALKEY");
+        return raw.startsWith("REDIS") || raw.startsWith("VALKEY") || raw.startsWith(ValkeyLz4Stream.MAGIC);
     }
 
     /** Whether an RDB begins at a position of a file. */
@@ -119,7 +120,7 @@ record FileKind(Form form, int start, Charset charset) {
     /** The name of the compression or archive format with which bytes begin, or an empty string. */
     static String packing(String raw) {
         for (Map.Entry<String, String> packed : PACKED.entrySet()) {
-            if (raw.startsWith(packed.getKey())) {
+            if (raw.startsWith(packed.getKey()) && !isSnapshot(raw)) {
                 return packed.getValue();
             }
         }
@@ -132,7 +133,8 @@ record FileKind(Form form, int start, Charset charset) {
     static String unpackingAdvice(String packing) {
         return switch (packing) {
             case TAR -> "is a tar archive: unpack it first";
-            case VALKEY_STREAM -> "is compressed as a whole by Valkey: save it again with rdbcompression yes";
+            case VALKEY_STREAM ->
+                "is compressed as a whole by Valkey, but not with LZ4: save it again with rdbcompression yes or lz4";
             default -> "is compressed with " + packing + ": decompress it first";
         };
     }

@@ -219,7 +219,7 @@ public final class FileLoad implements InitialData {
             @Override
             public void key(int db, long position) {
                 course.reached(position, db);
-                report(file, position, bytes);
+                report(file, Math.min(position, bytes), bytes); // positions in a compressed file exceed its size
             }
         };
         try {
