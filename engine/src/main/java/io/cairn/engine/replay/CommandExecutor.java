@@ -40,6 +40,11 @@ public interface CommandExecutor {
         return Stopwatch.nanos();
     }
 
+    /** Returns the command under its original name, if the server that wrote it has renamed it. */
+    default byte[][] withOriginalName(byte[][] args) {
+        return args;
+    }
+
     /** Returns whether a replica skips a known command that fails instead of stopping at it. */
     default boolean skipsErrors() {
         return false;

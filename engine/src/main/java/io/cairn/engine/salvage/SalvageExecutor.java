@@ -36,7 +36,8 @@ final class SalvageExecutor implements CommandExecutor {
     }
 
     @Override
-    public void execute(CommandBatch batch, int db, byte[][] args) {
+    public void execute(CommandBatch batch, int db, byte[][] logged) {
+        byte[][] args = commands.withOriginalName(logged);
         String name = word(args[0]);
         if (name.equals("function") && args.length > 1) {
             changeLibraries(batch, db, args);

@@ -49,7 +49,8 @@ final class StorageWiring {
         sharedSettings = SharedSettings.open(configuration); // first, because it changes directives
         settings = new EngineSettings(configuration);
         executor = new ReplayExecutor(
-                new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession)),
+                new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession))
+                        .withAliases(configuration.renamedCommands()),
                 new Counters(clock));
         configuration.follow(Directives.PROPAGATION_ERRORS, value -> executor.skipErrors(value.equals("ignore")));
         dump = new DumpFile(configuration, clock);
@@ -80,7 +81,9 @@ final class StorageWiring {
         settings.followLog(engine);
         dump.deleteUnfinished();
         CommandExecutor fileExecutor = FileCommands.executor(
-                engine.context(), functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
+                engine.context(),
+                configuration.renamedCommands(),
+                functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));
         new FirstStart(configuration, dump, loading, fileExecutor).load(engine);
         ReplicationService.takeRole(engine, configuration);
     }

@@ -202,6 +202,27 @@ public final class CommandTable {
         return new CommandTable(this, new Names(byName));
     }
 
+    /**
+     * Returns a table that also finds commands by the names that {@code rename-command} gives them. An original name keeps its
+     * meaning, and commands that this table lacks are ignored.
+     */
+    public CommandTable withAliases(Map<String, String> renamed) {
+        Map<String, Entry> byName = new LinkedHashMap<>();
+        top.forEach(entry -> byName.put(entry.command().name(), entry));
+        renamed.forEach((name, alias) -> {
+            Entry entry = byName.get(name);
+            if (entry != null && !alias.isEmpty()) {
+                byName.putIfAbsent(alias, entry);
+            }
+        });
+        return new CommandTable(this, new Names(byName));
+    }
+
+    /** Whether a command has more than one name. */
+    public boolean hasAliases() {
+        return names.count > top.size();
+    }
+
     /** Commands and subcommands. */
     public List<Entry> all() {
         return Collections.unmodifiableList(all);
@@ -242,10 +263,12 @@ public final class CommandTable {
 
     /** An open-addressing hash table with case-insensitive keys. */
     private static final class Names {
+        private final int count;
         private final byte[][] keys;
         private final @Nullable Entry[] slots;
 
         Names(Map<String, Entry> entries) {
+            count = entries.size();
             slots = new Entry[Integer.highestOneBit(Math.max(entries.size(), 2)) * 4];
             keys = new byte[slots.length][];
             entries.forEach((name, entry) -> {

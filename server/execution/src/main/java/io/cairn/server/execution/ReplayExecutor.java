@@ -97,7 +97,12 @@ public final class ReplayExecutor implements CommandExecutor {
             if (isWithoutEffect(args[0]) || skipsSearchCommand(args)) {
                 return;
             }
-            throw failed(batch, "unknown command or wrong number of arguments");
+            throw failed(
+                    batch,
+                    "unknown command or wrong number of arguments"
+                            + (table.find(args[0]) == null
+                                    ? " (a renamed command needs the same rename-command here)"
+                                    : ""));
         }
         AppliedCommands operators = shown;
         long started = operators == null ? 0 : Stopwatch.nanos();
@@ -127,7 +132,7 @@ public final class ReplayExecutor implements CommandExecutor {
 
     private void call(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args) {
         try {
-            Call call = new Call(batch, db, args, caller(entry, db));
+            Call call = new Call(batch, db, withOriginalName(args), caller(entry, db));
             CommandRunner.call(entry.command(), call);
             if (call.waiting() != null) {
                 throw failed(batch, "the command would block");
@@ -136,6 +141,17 @@ public final class ReplayExecutor implements CommandExecutor {
             countError(batch);
             throw new UnexecutableException(e.reply(), true);
         }
+    }
+
+    @Override
+    public byte[][] withOriginalName(byte[][] args) {
+        CommandTable.Entry entry = table.hasAliases() ? table.find(args[0]) : null;
+        if (entry == null || Call.is(args[0], entry.command().name())) {
+            return args;
+        }
+        byte[][] original = args.clone();
+        original[0] = entry.command().name().getBytes(StandardCharsets.US_ASCII);
+        return original;
     }
 
     private @Nullable Session caller(CommandTable.Entry entry, int db) {
@@ -185,7 +201,7 @@ public final class ReplayExecutor implements CommandExecutor {
     @Override
     public @Nullable DryRun dryRun(int db, byte[][] args) {
         CommandTable.Entry entry = find(args);
-        return entry == null ? null : DryRuns.of(entry, db, args);
+        return entry == null ? null : DryRuns.of(entry, db, withOriginalName(args));
     }
 
     @Override

@@ -40,8 +40,10 @@ final class ArchiverIT {
     void reportsATransferThatHangsBeforeItTimesOut() throws IOException {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, "--dir", data.toString(), "--engine", "memory");
-        try (Engine engine =
-                Engine.open(new EngineSettings(configuration).options(), FileCommands.ofLog(), SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(
+                new EngineSettings(configuration).options(),
+                FileCommands.ofLog(configuration.renamedCommands()),
+                SnapshotSource.NONE)) {
             Path scratch = Files.createDirectory(data.resolve("archive"));
             AtomicLong stallMillis = new AtomicLong(3_600_000);
             Destination destination = new CommandDestination(

@@ -63,10 +63,15 @@ public final class FileCommands {
 
     private FileCommands() {}
 
-    /** An executor that replays a WAL or a replication stream as a replica does. Published messages are discarded. */
-    public static CommandExecutor ofLog() {
+    /**
+     * An executor that replays a WAL or a replication stream as a replica does. Published messages are discarded.
+     *
+     * @param renamed the {@code rename-command} directives, whose new names Redis and Valkey write to their streams and files
+     */
+    public static CommandExecutor ofLog(Map<String, String> renamed) {
         ReplayExecutor executor = new ReplayExecutor(
-                new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession())),
+                new CommandTable(ReplicatedCommands.replayed(new Broker(), FunctionEngine.TRUSTING, new Succession()))
+                        .withAliases(renamed),
                 new Counters(Clock.SYSTEM));
         executor.skipErrors(true);
         return executor;
@@ -90,9 +95,9 @@ public final class FileCommands {
     }
 
     /** An executor for append-only files that discards published messages. */
-    public static CommandExecutor executor(EngineContext context) {
+    public static CommandExecutor executor(EngineContext context, Map<String, String> renamed) {
         Broker unsubscribed = new Broker();
-        return executor(context, functions -> {
+        return executor(context, renamed, functions -> {
             List<Command> commands = ReplicatedCommands.stream(unsubscribed, functions);
             commands.addAll(ReplayedIndexCommands.commands());
             return commands;
@@ -105,7 +110,9 @@ public final class FileCommands {
      * @param streamCommands creates the commands of a replication stream for a function engine
      */
     public static CommandExecutor executor(
-            EngineContext context, Function<FunctionEngine, List<Command>> streamCommands) {
+            EngineContext context,
+            Map<String, String> renamed,
+            Function<FunctionEngine, List<Command>> streamCommands) {
         AtomicReference<CommandTable> tableRef = new AtomicReference<>();
         Counters counters = new Counters(context.clock());
         CommandRunner calls = new CommandRunner(counters, () -> Objects.requireNonNull(tableRef.get()));
@@ -119,7 +126,7 @@ public final class FileCommands {
         for (String name : IGNORED) {
             commands.add(Command.of(name, -1, call -> Reply.OK).build());
         }
-        CommandTable table = new CommandTable(commands);
+        CommandTable table = new CommandTable(commands).withAliases(renamed);
         tableRef.set(table);
         return new ReplayExecutor(table, counters, Session.unconnected());
     }

@@ -106,8 +106,12 @@ final class FirstStartTest {
         DumpFile dump = new DumpFile(configuration, Clock.SYSTEM);
         EngineOptions options =
                 TestOptions.small(data, List.of(directives).contains("memory"), WalOptions.defaults(), Clock.SYSTEM);
-        try (Engine engine = Engine.open(options, FileCommands.ofLog(), dump)) {
-            new FirstStart(configuration, dump, new Loading(Clock.SYSTEM), FileCommands.executor(engine.context()))
+        try (Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), dump)) {
+            new FirstStart(
+                            configuration,
+                            dump,
+                            new Loading(Clock.SYSTEM),
+                            FileCommands.executor(engine.context(), configuration.renamedCommands()))
                     .load(engine);
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             batch.begin();

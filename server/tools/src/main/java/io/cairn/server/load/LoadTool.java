@@ -40,6 +40,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -91,7 +92,7 @@ public final class LoadTool implements Callable<Integer> {
     @Option(
             names = "--config",
             paramLabel = "FILE",
-            description = "The server's configuration file, for dir, databases and cluster-enabled")
+            description = "The server's configuration file, for dir, databases, cluster-enabled and rename-command")
     private @Nullable Path config;
 
     @Option(names = "--replace", description = "Replace the existing data once the load is complete")
@@ -202,7 +203,7 @@ public final class LoadTool implements Callable<Integer> {
                             options.directory(),
                             loading,
                             into)
-                    : loadInOrder(data, reading, loading, into);
+                    : loadInOrder(data, configuration.renamedCommands(), reading, loading, into);
             double seconds = (Stopwatch.nanos() - started) / (double) TimeUnit.SECONDS.toNanos(1);
             DataFiles.loaded(options.directory(), paths);
             sayIfAny(skipped.expired(), "expired keys were skipped");
@@ -236,11 +237,12 @@ public final class LoadTool implements Callable<Integer> {
         return new Skipped(merge.expired(), 0, merge.duplicates(), merge.conflicts());
     }
 
-    private Skipped loadInOrder(DataFiles data, RdbReadOptions reading, Loading loading, DirectoryLoad into)
+    private Skipped loadInOrder(
+            DataFiles data, Map<String, String> renamed, RdbReadOptions reading, Loading loading, DirectoryLoad into)
             throws IOException {
         FileLoad load = new FileLoad(
                 data,
-                FileCommands.executor(into.context()),
+                FileCommands.executor(into.context(), renamed),
                 reading,
                 new FileLoad.Rules(
                         acceptsTruncated,

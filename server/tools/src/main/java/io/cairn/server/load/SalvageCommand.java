@@ -1,6 +1,5 @@
 package io.cairn.server.load;
 
-import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.salvage.LostKeys;
 import io.cairn.engine.salvage.Salvage;
 import io.cairn.server.config.ConfigFile;
@@ -43,7 +42,10 @@ public final class SalvageCommand implements Callable<Integer> {
     @Parameters(index = "1", paramLabel = "NEW", description = "The new data directory, which must be empty or absent")
     private Path target = Path.of("");
 
-    @Option(names = "--config", paramLabel = "FILE", description = "The server's configuration file, for databases")
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description = "The server's configuration file, for databases and rename-command")
     private @Nullable Path config;
 
     public SalvageCommand(Console console) {
@@ -52,7 +54,11 @@ public final class SalvageCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Salvage.Report report = Salvage.run(source, options(), FileCommands.ofLog());
+        Configuration configuration = configuration();
+        Salvage.Report report = Salvage.run(
+                source,
+                new EngineSettings(configuration).options(),
+                FileCommands.ofLog(configuration.renamedCommands()));
         report.losses().lines().forEach(line -> console.line("%s", line));
         LostKeys lost = report.losses().keys();
         console.line(
@@ -61,7 +67,7 @@ public final class SalvageCommand implements Callable<Integer> {
         return report.losses().isEmpty() ? ExitStatus.SUCCESS : ExitStatus.PROBLEM_FOUND;
     }
 
-    private EngineOptions options() {
+    private Configuration configuration() {
         List<String> args = new ArrayList<>();
         if (config != null) {
             args.add(config.toString());
@@ -71,6 +77,6 @@ public final class SalvageCommand implements Callable<Integer> {
         args.addAll(List.of("--cluster-enabled", "no"));
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, args.toArray(String[]::new));
-        return new EngineSettings(configuration).options();
+        return configuration;
     }
 }

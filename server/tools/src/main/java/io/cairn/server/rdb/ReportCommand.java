@@ -125,7 +125,8 @@ final class ReportCommand implements Callable<Integer> {
         EngineOptions options = new EngineSettings(configuration).options();
         Survey survey =
                 new Survey(options, configuration.number(Directives.WAL_RETENTION_BYTES), separators, depth, top);
-        ReportSources reader = new ReportSources(survey, temporary, console, options.clock());
+        ReportSources reader =
+                new ReportSources(survey, temporary, console, options.clock(), configuration.renamedCommands());
         Report report = Threads.call(
                 "report",
                 Worker.STACK_BYTES,

@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 
 /** Sends the keys of files, data directories, archives or a server to a survey. Each method returns what it has read. */
@@ -39,8 +40,15 @@ final class ReportSources {
     private final TemporaryDirectory temporary;
     private final Console console;
     private final Clock clock;
+    private final Map<String, String> renamedCommands;
 
-    ReportSources(Survey survey, TemporaryDirectory temporary, Console console, Clock clock) {
+    ReportSources(
+            Survey survey,
+            TemporaryDirectory temporary,
+            Console console,
+            Clock clock,
+            Map<String, String> renamedCommands) {
+        this.renamedCommands = renamedCommands;
         this.clock = clock;
         this.survey = survey;
         this.temporary = temporary;
@@ -110,6 +118,7 @@ final class ReportSources {
         Interruption interruption = Interruption.runs(() -> console.say("interrupted; delete " + copy));
         try (interruption) {
             new Restorer(archive, clock, console::say, StepObserver.NONE)
+                    .withRenamedCommands(renamedCommands)
                     .restore(
                             Target.LATEST,
                             base -> {

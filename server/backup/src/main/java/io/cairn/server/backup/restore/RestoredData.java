@@ -74,7 +74,9 @@ public final class RestoredData implements Closeable {
         if (Files.notExists(current) || Files.isRegularFile(options.directory())) {
             throw new IOException(options.directory() + " is not a data directory");
         }
-        return new RestoredData(configuration, Engine.open(options, FileCommands.ofLog(), SnapshotSource.NONE));
+        return new RestoredData(
+                configuration,
+                Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), SnapshotSource.NONE));
     }
 
     /**

@@ -30,6 +30,7 @@ import io.cairn.server.replay.FileCommands;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -73,6 +74,7 @@ public final class Restorer {
     private final Clock clock;
     private final Listener listener;
     private final StepObserver steps;
+    private Map<String, String> renamedCommands = Map.of();
     private long collectedAt;
 
     /** Creates a restorer for an archive. */
@@ -81,6 +83,12 @@ public final class Restorer {
         this.clock = clock;
         this.listener = listener;
         this.steps = steps;
+    }
+
+    /** Sets the {@code rename-command} directives of a Redis or Valkey whose stream is in the archive, and returns this. */
+    public Restorer withRenamedCommands(Map<String, String> renamed) {
+        renamedCommands = renamed;
+        return this;
     }
 
     /**
@@ -251,10 +259,10 @@ public final class Restorer {
         }
     }
 
-    private static CommandApplier applier(DirectoryRestore restore, long from, int db) {
+    private CommandApplier applier(DirectoryRestore restore, long from, int db) {
         return new CommandApplier(
                 new CommittableBatch(restore.context(), true),
-                FileCommands.ofLog(),
+                FileCommands.ofLog(renamedCommands),
                 (offset, isSynced) -> {},
                 from,
                 db);
@@ -286,7 +294,7 @@ public final class Restorer {
      *
      * <p><i>Confined to the restoring thread.</i>
      */
-    private static final class Expiry implements DirectoryRestore.ExpiryListener {
+    private final class Expiry implements DirectoryRestore.ExpiryListener {
         private final DirectoryRestore restore;
         private final Expiring expiring;
         private final long moment;

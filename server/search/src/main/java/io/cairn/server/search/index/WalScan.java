@@ -123,7 +123,8 @@ final class WalScan implements AutoCloseable {
             }
             long end = wal.commands().position();
             if (wal.stream().advance(args) == ControlCommand.OTHER) {
-                if (changesUnnamedKeys(args, keyspace.state().hasSlots())) {
+                if (changesUnnamedKeys(
+                        executor.withOriginalName(args), keyspace.state().hasSlots())) {
                     rebuild(
                             followers,
                             end - 1,

@@ -88,7 +88,8 @@ final class Restoration {
         Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            Restorer restorer = new Restorer(Archive.open(location), clock, progress, steps);
+            Restorer restorer = new Restorer(Archive.open(location), clock, progress, steps)
+                    .withRenamedCommands(data.of(directory).renamedCommands());
             result = Threads.call(
                     "restore",
                     Worker.STACK_BYTES,
