@@ -68,7 +68,12 @@ final class CommandList {
         commands.addAll(new SubscriptionCommands(parts.broker()).commands());
         commands.addAll(transactions.commands());
         commands.addAll(new ScriptCommands(parts.scripts()).commands());
-        commands.addAll(new ConnectionCommands(parts.users(), parts.accessLog(), this::role, parts.broker()::forget)
+        commands.addAll(new ConnectionCommands(
+                        parts.users(),
+                        parts.accessLog(),
+                        this::role,
+                        () -> parts.configuration().text(Directives.AVAILABILITY_ZONE),
+                        parts.broker()::forget)
                 .commands());
         commands.addAll(new AclCommands(parts.users(), parts.table(), parts.accessLog(), changes).commands());
         commands.addAll(new ClientCommands(

@@ -72,6 +72,9 @@ final class ServerSection {
                     .add("config_file", file == null ? "" : file)
                     .add("engine", configuration.text(Directives.ENGINE))
                     .add("io_threads_active", 1)
+                    .add(
+                            "availability_zone",
+                            configuration.text(Directives.AVAILABILITY_ZONE).replaceAll("[\r\n]", " "))
                     .add("io_threads", configuration.number(Directives.IO_THREADS))
                     .add("disk_threads", engine.context().diskThreads());
         });

@@ -324,6 +324,10 @@ public final class Directives {
     public static final Directive REPLICA_ANNOUNCED = REPLICATION
             .directive(Kind.YES_NO, "replica-announced", "yes")
             .doc("Whether Sentinel reports this replica to clients.");
+    public static final Directive AVAILABILITY_ZONE = REPLICATION
+            .directive(Kind.TEXT, "availability-zone", "")
+            .doc(
+                    "The zone of this node, which INFO and HELLO report, so that clients can read from the nearest replica.");
     public static final Directive ANNOUNCE_IP = REPLICATION
             .directive(Kind.TEXT, "replica-announce-ip", "")
             .aliases("slave-announce-ip")

@@ -39,18 +39,22 @@ public final class ConnectionCommands {
     private final Users users;
     private final AccessLog log;
     private final Supplier<String> role;
+    private final Supplier<String> zone;
     private final Consumer<Session> unsubscribe;
 
     /**
      * Creates the commands.
      *
      * @param role role of the node for HELLO, "master" or "replica"
+     * @param zone availability zone of the node for HELLO, or an empty string
      * @param unsubscribe removes all subscriptions of a session
      */
-    public ConnectionCommands(Users users, AccessLog log, Supplier<String> role, Consumer<Session> unsubscribe) {
+    public ConnectionCommands(
+            Users users, AccessLog log, Supplier<String> role, Supplier<String> zone, Consumer<Session> unsubscribe) {
         this.users = users;
         this.log = log;
         this.role = role;
+        this.zone = zone;
         this.unsubscribe = unsubscribe;
     }
 
@@ -181,6 +185,10 @@ public final class ConnectionCommands {
         addField(pairs, "mode", Reply.bulk(inCluster ? "cluster" : "standalone"));
         addField(pairs, "role", Reply.bulk(role.get()));
         addField(pairs, "modules", Modules.list());
+        String ownZone = zone.get();
+        if (!ownZone.isEmpty()) {
+            addField(pairs, "availability_zone", Reply.bulk(ownZone.getBytes(StandardCharsets.UTF_8)));
+        }
         return new Reply.Pairs(pairs);
     }
 
