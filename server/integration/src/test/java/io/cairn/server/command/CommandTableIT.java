@@ -72,6 +72,7 @@ final class CommandTableIT {
                         || name.matches("group(\\|.*)?")
                         || name.equals("quorum")
                         || name.equals("repair")
+                        || name.equals("saverole")
                         || name.equals("scrub")
                         || name.startsWith("replcheck")); // only in Cairn
         mine.remove("cluster|syncslots"); // takes the connection over: neither in transactions nor from scripts

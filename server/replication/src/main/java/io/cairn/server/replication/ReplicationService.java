@@ -74,6 +74,7 @@ public final class ReplicationService implements AutoCloseable {
     private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
     private volatile BooleanSupplier isInGroup = () -> false;
     private final Waiters waiters;
+    private boolean wasInGroup; // as of the last tick
 
     /**
      * @param executor executes the commands of a primary's replication stream
@@ -137,7 +138,11 @@ public final class ReplicationService implements AutoCloseable {
     }
 
     /** Puts the engine into the configured role, before any client can write. */
-    public static void takeRole(Engine engine, Configuration configuration) {
+    public static void takeRole(Engine engine, Configuration configuration) throws IOException {
+        if (configuration.text(Directives.REPLICAOF).isEmpty() && engine.isReplica()) {
+            configuration.note(
+                    Directives.REPLICAOF, new SavedRole(engine.options().directory()).read());
+        }
         if (configuration.text(Directives.REPLICAOF).isEmpty()) {
             engine.beginHistory();
         } else {
@@ -167,7 +172,17 @@ public final class ReplicationService implements AutoCloseable {
                     replication.tick();
                     failover.tick();
                     warming.tick();
+                    forgetSavedRoleInGroup();
                 });
+    }
+
+    /** A replica can join a group without a change of its role, and the group decides on that from then on. */
+    private void forgetSavedRoleInGroup() {
+        boolean isMember = isInGroup.getAsBoolean();
+        if (isMember && !wasInGroup) {
+            snapshots.execute(() -> new SavedRole(engine.options().directory()).keepOnlyFor(""));
+        }
+        wasInGroup = isMember;
     }
 
     /** Calls {@code work} with the configured primary. Returns false if there is none. */
@@ -293,6 +308,7 @@ public final class ReplicationService implements AutoCloseable {
             new RestoreMark(engine.options().directory()).delete();
         }
         configuration.note(Directives.REPLICAOF, host.isEmpty() ? "" : host + " " + ofPort);
+        new SavedRole(engine.options().directory()).keepOnlyFor(configuration.text(Directives.REPLICAOF));
     }
 
     private void hold(Pause pause, boolean on) {

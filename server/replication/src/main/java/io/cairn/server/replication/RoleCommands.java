@@ -13,12 +13,13 @@ import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Transaction;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
 /**
- * The commands that change and report the replication role: REPLICAOF, SLAVEOF, ROLE.
+ * The commands that change and report the replication role: REPLICAOF, SLAVEOF, SAVEROLE, ROLE.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -40,6 +41,10 @@ final class RoleCommands {
         return List.of(
                 replicaOf("replicaof"),
                 replicaOf("slaveof"),
+                Command.of("saverole", 1, this::saveRole)
+                        .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.STALE, Flag.NO_MULTI, Flag.EXCLUSIVE, Flag.PREEMPTS)
+                        .group("server")
+                        .build(),
                 Command.of("role", 1, this::role)
                         .flags(Flag.NOSCRIPT, Flag.LOADING, Flag.STALE, Flag.FAST)
                         .categories("admin", "dangerous")
@@ -94,6 +99,19 @@ final class RoleCommands {
             transaction.afterCommit(change);
         }
         return defers;
+    }
+
+    private Reply saveRole(Call call) {
+        ReplicaLink link = replication.link();
+        if (link == null || !engine.options().log() || call.batch().hasSlots() || isInGroup.getAsBoolean()) {
+            throw new CommandException("ERR SAVEROLE is only for a replica with a WAL, outside a cluster or a group");
+        }
+        try {
+            new SavedRole(engine.options().directory()).save(link.host() + " " + link.port());
+        } catch (IOException e) {
+            throw new CommandException("ERR cannot save the role: " + e.getMessage());
+        }
+        return Reply.OK;
     }
 
     private Reply role(Call call) {

@@ -1,0 +1,73 @@
+package io.cairn.server.replication;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.cairn.platform.files.LocalFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The primary that SAVEROLE has stored in the data directory. A replica without {@code replicaof} follows it after a
+ * restart, instead of becoming a second primary. The next change of the role deletes the file.
+ *
+ * <pre>
+ *   REPLICAOF := 'cairn-replicaof 1' LF host ' ' port LF
+ * </pre>
+ *
+ * <p><i>Thread-safe</i>, except that {@link #save} needs the exclusive keyspace lock.
+ */
+final class SavedRole {
+    private static final Logger LOG = LoggerFactory.getLogger(SavedRole.class);
+    private static final String HEADER = "cairn-replicaof 1\n";
+    private static final Pattern CONTENT = Pattern.compile(HEADER + "(\\S+ [0-9]{1,5})\n");
+
+    private final Path directory;
+    private final Path file;
+
+    SavedRole(Path directory) {
+        this.directory = directory;
+        this.file = directory.resolve("REPLICAOF");
+    }
+
+    /** Returns the primary as a value of {@code replicaof}, which is empty if none is saved. */
+    String read() throws IOException {
+        if (!Files.exists(file)) {
+            return "";
+        }
+        Matcher content = CONTENT.matcher(new String(Files.readAllBytes(file), UTF_8));
+        if (!content.matches()) {
+            throw new IOException(
+                    file + " is corrupt or too new: set replicaof, or delete the file to start as a primary");
+        }
+        return content.group(1);
+    }
+
+    void save(String primary) throws IOException {
+        if (!CONTENT.matcher(content(primary)).matches()) {
+            throw new IOException("the address of the primary is invalid");
+        }
+        LocalFiles.replace(file, ".new", content(primary).getBytes(UTF_8));
+    }
+
+    /** Deletes the file unless it names this primary. A failure is only logged, because a primary ignores the file. */
+    void keepOnlyFor(String primary) {
+        try {
+            if (Files.exists(file)
+                    && !LocalFiles.hasContent(file, content(primary).getBytes(UTF_8))) {
+                Files.deleteIfExists(file);
+                LocalFiles.sync(directory);
+            }
+        } catch (IOException e) {
+            LOG.warn("cannot delete the saved role file={}", file, e);
+        }
+    }
+
+    private static String content(String primary) {
+        return HEADER + primary + "\n";
+    }
+}
