@@ -123,6 +123,7 @@ class CutOverFaultsIT {
         assertTrue(target.isPrimary());
         assertPrints(migrate("--no-scan", source, target).exited(0), "is still the primary");
         target.stop();
+        Files.delete(target.directory().resolve("REPLICAOF"));
         target.start(); // as a primary with a copy
         for (String answer : List.of("", "\n", "no\n")) {
             assertPrints(run(Participant.Observer.NONE, answer, PATIENT).exited(0), "[y/N]");

@@ -4,13 +4,9 @@ import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Checks that this command, the servers and the applications can log in where they will have to. */
+/** Checks that this command and the servers can log in where they will have to. */
 final class AccessChecks {
     /** Commands that must not fail in the middle of a cut-over. They are only passed to ACL DRYRUN. */
     private static final List<String> ON_SOURCE = List.of(
@@ -24,9 +20,6 @@ final class AccessChecks {
 
     private static final List<String> ON_GROUP = List.of("REPLICAOF NO ONE", "GROUP CREATE", "GROUP REPLICATE id");
     private static final List<String> OF_REPLICA = List.of("PSYNC ? -1", "REPLCONF capa eof");
-
-    /** Defaults that only some releases list. */
-    private static final Set<String> IMPLIED_RULES = Set.of("sanitize-payload", "resetchannels", "alldbs");
 
     private final Move move;
     private final Findings findings;
@@ -44,7 +37,6 @@ final class AccessChecks {
         for (Participant target : move.targets()) {
             checkPermissions(
                     target, target.call("ACL", "WHOAMI"), move.isToGroup() ? ON_GROUP : List.of("REPLICAOF NO ONE"));
-            checkUsers(target);
             for (Participant other : move.targets()) {
                 if (!other.equals(target)) {
                     checkLogin(target, other);
@@ -97,33 +89,5 @@ final class AccessChecks {
                         "grant it with ACL SETUSER, or remove its rename-command");
             }
         }
-    }
-
-    private void checkUsers(Participant target) throws IOException {
-        Map<String, Set<String>> present = enabledUsers(target);
-        enabledUsers(move.source()).forEach((name, rules) -> {
-            if (!present.containsKey(name)) {
-                findings.problem(
-                        "the user " + name + " is missing or disabled on " + target,
-                        "users are not replicated, so add its line of ACL LIST to the configuration there");
-            } else if (!rules.equals(present.get(name))) {
-                findings.warning("the user " + name + " has other passwords or rules on " + target, "compare ACL LIST");
-            }
-        });
-    }
-
-    private static Map<String, Set<String>> enabledUsers(Participant server) throws IOException {
-        Map<String, Set<String>> users = new TreeMap<>();
-        for (Object line : server.list("ACL", "LIST")) {
-            List<String> words = List.of(Participant.text(line).split(" ", -1));
-            Set<String> rules = words.stream()
-                    .skip(2)
-                    .filter(rule -> !IMPLIED_RULES.contains(rule))
-                    .collect(Collectors.toSet());
-            if (rules.contains("on") && words.get(0).equals("user")) {
-                users.put(words.get(1), rules);
-            }
-        }
-        return users;
     }
 }

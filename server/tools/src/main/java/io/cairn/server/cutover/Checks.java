@@ -2,6 +2,7 @@ package io.cairn.server.cutover;
 
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.InfoFields;
+import io.cairn.server.tool.RefusedException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.HashSet;
@@ -38,6 +39,9 @@ final class Checks {
             checkData(target);
         }
         new AccessChecks(move, findings).run();
+        new UserChecks(move, findings).run();
+        new SettingsChecks(move, findings).run();
+        new CommandChecks(move, findings).run();
         ContentChecks content = new ContentChecks(move, findings);
         content.run();
         if (scans) {
@@ -62,6 +66,8 @@ final class Checks {
                 findings.problem(
                         server + " belongs to a Sentinel setup, which would undo the cut-over",
                         "see \"With Sentinel\" in docs/start/migration.md");
+            } else {
+                checkConfigCommand(server);
             }
         }
         if (isLoopback.size() > 1) {
@@ -77,6 +83,17 @@ final class Checks {
             findings.problem(
                     source + " is a node of a standalone group",
                     "convert the group to one node first, as in \"Migrate back\" in docs/start/migration.md");
+        }
+    }
+
+    private void checkConfigCommand(Participant server) throws IOException {
+        try {
+            server.directive("databases");
+        } catch (RefusedException e) {
+            findings.problem(
+                    server + " refuses CONFIG, which is needed to compare the settings and to save the roles ("
+                            + e.error().strip() + ")",
+                    "grant +config or remove its rename-command, or see \"Without CONFIG\" in docs/start/migration.md");
         }
     }
 
@@ -169,7 +186,9 @@ final class Checks {
             findings.problem(
                     target + " is a primary with data of its own",
                     "if it has already taken over, stop " + source
-                            + " or make that its replica; otherwise start it empty");
+                            + " or make that its replica. If its data is an outdated copy, replace that by running REPLICAOF "
+                            + move.upstreamOf(target).address().host() + " "
+                            + move.upstreamOf(target).address().port() + " on it; otherwise give an empty server");
         }
     }
 
@@ -182,7 +201,7 @@ final class Checks {
                 || target.info("search").number("search_number_of_indexes") > 0;
     }
 
-    /** A target that restarts during the copy is a primary again. */
+    /** A target that restarts during the copy is a primary again if its role was not saved. */
     private boolean isUnchangedCopy(ReplicationState target) throws IOException {
         String former = target.info().text("master_replid2");
         return target.applied(former) == target.offset() && source.state().applied(former) >= target.offset();

@@ -21,14 +21,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
-/** Checks that the targets support the commands, modules and types that the source uses, and have space for its data. */
+/** Checks that the targets support the modules and types that the source uses, and have space for its data. */
 final class ContentChecks {
     /** Part of every Redis 8 or Valkey 9.1. Their use shows in the commands and types. */
     private static final Set<String> BUILT_IN_MODULES = Set.of("lua", "vectorset");
@@ -50,7 +48,6 @@ final class ContentChecks {
 
     /** Runs the checks that need no snapshot. */
     void run() throws IOException {
-        checkCommands();
         for (Participant target : move.targets()) {
             checkCopySize(target);
         }
@@ -88,40 +85,6 @@ final class ContentChecks {
                         >= 0;
     }
 
-    private void checkCommands() throws IOException {
-        InfoFields statistics = source.info("commandstats");
-        Set<String> writes = new TreeSet<>();
-        Set<String> others = new TreeSet<>();
-        for (String field : statistics.values().keySet()) {
-            String name = field.replaceAll("^cmdstat_|\\|.*", "");
-            if (statistics.parts(field).number("calls") > 0 && flags(successor, name) == null) {
-                List<String> flags = Objects.requireNonNullElse(flags(source, name), List.of());
-                if (!flags.contains("admin")) {
-                    (flags.contains("write") ? writes : others).add(name.toUpperCase(Locale.ROOT));
-                }
-            }
-        }
-        if (!writes.isEmpty()) {
-            findings.problem(
-                    successor + " lacks write commands that the source has executed: " + String.join(", ", writes),
-                    "stop using them, and run CONFIG RESETSTAT on the source");
-        }
-        if (!others.isEmpty()) {
-            findings.warning(
-                    successor + " lacks commands that the source has executed: " + String.join(", ", others),
-                    "check that the applications do not need them");
-        }
-    }
-
-    /** The flags of a command, or null if the server does not have it. */
-    private static @Nullable List<String> flags(Participant server, String command) throws IOException {
-        return server.list("COMMAND", "INFO", command).get(0) instanceof List<?> entry
-                        && entry.size() > 2
-                        && entry.get(2) instanceof List<?> flags
-                ? flags.stream().map(Participant::text).toList()
-                : null;
-    }
-
     private void checkModules() throws IOException {
         Set<String> missing = modules(source);
         missing.removeAll(modules(successor));
@@ -148,11 +111,11 @@ final class ContentChecks {
         InfoFields keyspace = source.info("keyspace");
         boolean hasExpiringFields = keyspace.values().keySet().stream()
                 .anyMatch(db -> keyspace.parts(db).number("subexpiry") > 0);
-        if (hasExpiringFields && flags(successor, "hsetex") == null) {
+        if (hasExpiringFields && !successor.hasCommand("hsetex")) {
             findings.problem(successor + " would lose the expiry of hash fields", "use Redis 8 or Valkey 9");
         }
         if (source.info("search").number("search_number_of_indexes") > 0) {
-            if (flags(successor, "ft.create") == null) {
+            if (!successor.hasCommand("ft.create")) {
                 findings.problem(successor + " has no search module", "load it, or drop the indexes");
             } else if (!source.directive("rdb-search-indexes").equals("yes")) {
                 findings.warning("snapshots of " + source + " omit the search indexes", "set rdb-search-indexes yes");
@@ -224,7 +187,7 @@ final class ContentChecks {
                         "set dump-format redis-8.8 there; see docs/operate/replication.md");
             }
             String command = COMMAND_OF_TYPE.get(type.type());
-            if (command != null && flags(successor, command) == null) {
+            if (command != null && !successor.hasCommand(command)) {
                 findings.problem(
                         successor + " cannot load the type " + type.type(), "load its module, or delete these keys");
             }

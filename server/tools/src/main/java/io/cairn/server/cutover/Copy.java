@@ -5,7 +5,9 @@ import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ProgressLine;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Attaches the targets as replicas, and waits until they are close enough to the source for a short pause. */
 final class Copy {
@@ -15,6 +17,7 @@ final class Copy {
     private final Move move;
     private final Console console;
     private final TimeLimit clock = new TimeLimit(Long.MAX_VALUE);
+    private final Set<Participant> saved = new HashSet<>();
     private volatile String progress = "";
 
     Copy(Move move, Console console) {
@@ -29,6 +32,7 @@ final class Copy {
                     target.follow(move.upstreamOf(target));
                     line.line(target + " now replicates from " + move.upstreamOf(target));
                 }
+                saveRole(target, line);
                 if (target.equals(move.successor())) {
                     awaitLink(target); // until then, it refuses replicas
                 }
@@ -36,8 +40,27 @@ final class Copy {
             for (Participant target : move.targets()) {
                 awaitLink(target);
                 awaitIndexes(target);
+                progress = "waiting for " + target + " to save the data";
+                new TargetFiles(target).await();
                 awaitOffset(target, line);
             }
+        }
+    }
+
+    /** An earlier run may have ended between attaching a target and saving its role. */
+    private void saveRole(Participant target, ProgressLine line) throws IOException {
+        String refusal;
+        try {
+            refusal = saved.add(target) ? target.saveReplicaRole() : null;
+        } catch (IOException e) {
+            throw new ToolException(
+                    "the role of " + target + " was not saved: " + e.getMessage(),
+                    move.source() + " is still the primary, so repeat this command",
+                    e);
+        }
+        if (refusal != null) {
+            line.line("warning: " + target + " cannot save its role (" + refusal
+                    + "), and would restart as a second primary; keep clients away from it until the cut-over");
         }
     }
 

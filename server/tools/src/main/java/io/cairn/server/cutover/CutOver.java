@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *   <li><i>Fence</i> the source: make it a replica of port 0, and save that role. It accepts no writes, and no full resync
  *       can replace its data, as one from a restarted successor could. A later run recognizes this state.
  *   <li>Promote the successor if it has the source's final offset. Otherwise promote the source again.
- *   <li>Make the source a replica of the successor, create the group, end the pause, and save the roles.
+ *   <li>Save the successor's role, make the source its replica, create the group, end the pause, and save the source's role.
  * </ol>
  *
  * <p>The source is never promoted once the successor may have been, by this run or an earlier one.
@@ -79,7 +79,7 @@ final class CutOver {
         source.change("REPLICAOF", successor.address().host(), "0");
         source.saveRole(); // a refusal recurs, and is reported, when the final role is saved
         ReplicationState last = source.state();
-        if (!awaitSuccessor(last, pause)) {
+        if (!awaitSuccessor(last, pause) || new TargetFiles(successor).mayLackAof()) {
             return null;
         }
         if (hasSkippedCommands()) {
@@ -110,7 +110,9 @@ final class CutOver {
                         source + " was demoted for a server on " + host + ", which may be the primary now",
                         "give the same addresses as before");
             }
-            boolean isComplete = awaitSuccessor(last, new TimeLimit(move.maxPauseMillis())) && !hasSkippedCommands();
+            boolean isComplete = awaitSuccessor(last, new TimeLimit(move.maxPauseMillis()))
+                    && !hasSkippedCommands()
+                    && !new TargetFiles(successor).mayLackAof();
             ReplicationState next = successor.state();
             boolean isItsReplica = next.id().equals(last.id())
                     && successor.follows(source)
@@ -163,6 +165,7 @@ final class CutOver {
     private void serve() throws IOException, InterruptedException {
         IOException ofSource = null;
         try {
+            saveSuccessorRole(); // first, because the two would otherwise restart as replicas of each other
             source.follow(successor);
         } catch (IOException e) {
             ofSource = e; // the group must not depend on the source
@@ -172,7 +175,6 @@ final class CutOver {
                 move.group(console).establish();
             }
             if (ofSource != null) {
-                saveSuccessorRole();
                 throw ofSource;
             }
             source.change("CLIENT", "UNPAUSE");
@@ -184,9 +186,8 @@ final class CutOver {
         }
     }
 
-    /** Saves the roles, and waits for the replicas of the new primary. Clients are served meanwhile. */
+    /** Saves the role of the source, and waits for the replicas of the new primary. Clients are served meanwhile. */
     void finish() throws IOException, InterruptedException {
-        saveSuccessorRole();
         String refusal = source.saveRole();
         if (refusal != null) {
             console.say("warning: " + source + " cannot save its new role (" + refusal

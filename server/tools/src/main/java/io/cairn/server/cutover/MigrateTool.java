@@ -46,6 +46,8 @@ import picocli.CommandLine.TypeConversionException;
             "The servers must reach each other at the given addresses. An address with a login of its own has the form"
                     + " redis://[[USER:]PASSWORD@]HOST:PORT, or rediss://... for TLS. The nodes of a group share one login.",
             "",
+            "The new roles are saved with CONFIG REWRITE, which changes the configuration files.",
+            "",
             "It is safe to repeat: the command completes an interrupted run.",
             "",
             "See docs/start/migration.md."
@@ -151,7 +153,8 @@ public final class MigrateTool implements Callable<Integer> {
         if (move.isToGroup()) {
             move.group(console).introduce();
         }
-        new Copy(move, console).run();
+        Copy copy = new Copy(move, console);
+        copy.run();
         console.line("%s has caught up", move.successor());
         move.close(); // idle connections could time out
         if (!isConfirmed("Cut over now? " + move.source() + " will refuse writes from then on.")) {
@@ -162,7 +165,7 @@ public final class MigrateTool implements Callable<Integer> {
             if (!checks.pass(false)) { // hours may have passed
                 return ExitStatus.PROBLEM_FOUND;
             }
-            new Copy(move, console).run();
+            copy.run();
             if (uninterrupted(cutOver::attempt)) {
                 return finish(move, cutOver);
             }

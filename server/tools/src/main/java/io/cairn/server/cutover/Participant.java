@@ -106,6 +106,26 @@ final class Participant implements Closeable {
         }
     }
 
+    /** Makes a replica restart as one. Returns why the server cannot, or null. */
+    @Nullable
+    String saveReplicaRole() throws IOException {
+        if (!hasCommand("saverole")) {
+            // A node of a group would keep the line after it has joined, and obey it once it has left.
+            return info("cluster").has("group_enabled") ? "it lacks SAVEROLE" : saveRole();
+        }
+        try {
+            change("SAVEROLE");
+            return null;
+        } catch (RefusedException e) {
+            return e.error();
+        }
+    }
+
+    /** Whether the server has a command under this name. */
+    boolean hasCommand(String name) throws IOException {
+        return list("COMMAND", "INFO", name).get(0) instanceof List<?> entry && !entry.isEmpty();
+    }
+
     /** Decodes an element of a reply. An array becomes an empty string. */
     static String text(Object element) {
         return element instanceof byte[] bytes ? new String(bytes, UTF_8) : "";

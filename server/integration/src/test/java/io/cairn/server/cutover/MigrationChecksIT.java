@@ -1,0 +1,141 @@
+package io.cairn.server.cutover;
+
+import static io.cairn.server.cutover.MigrateToolIT.assertPrints;
+import static io.cairn.server.cutover.MigrateToolIT.migrate;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.server.CommandRun;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What {@code cairn migrate --check} says about users, settings and commands. */
+class MigrationChecksIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    private Node redis(String... directives) throws IOException {
+        return testbed.add(Program.peer(PeerServer.INSTALLED), directives)
+                .withConfigFile()
+                .start();
+    }
+
+    private Node cairn(String... directives) throws IOException {
+        return testbed.add(Program.IN_PROCESS, "--shutdown-timeout", "0")
+                .with(directives)
+                .start();
+    }
+
+    private static CommandRun check(Object source, Object target) {
+        return migrate("--check", "--no-scan", source, target);
+    }
+
+    @Test
+    void namesSettingsOnlyWhileTheyDiffer() throws IOException {
+        Node old = redis("--enable-debug-command", "yes", "--enable-protected-configs", "yes", "--maxclients", "100");
+        Node cairn = cairn("--maxclients", "100");
+        Object[] change =
+                "CONFIG SET appendfsync always maxmemory-policy allkeys-lru notify-keyspace-events Egx timeout 900 maxmemory 100mb"
+                        .split(" ");
+        old.text(change);
+        assertPrints(
+                check(old, cairn).exited(0),
+                "appendfsync is \"always\" on " + old + ", but \"everysec\" on " + cairn,
+                "maxmemory-policy is",
+                "notify-keyspace-events is",
+                "timeout is",
+                "set its maxdisk");
+
+        cairn.text(change);
+        assertPrints(check(old, cairn), "set its maxdisk");
+        cairn.text("CONFIG", "SET", "maxdisk", "1gb");
+        assertEquals("the checks have passed", check(old, cairn).out().strip());
+    }
+
+    @Test
+    void refusesATargetThatIsMoreOpen() throws IOException {
+        String[] admin = "--user admin on >secret ~* &* +@all --masteruser admin --masterauth secret".split(" ");
+        Node old = redis(admin);
+        Node cairn = cairn(admin);
+        cairn.text("ACL", "SETUSER", "former", "on", ">former");
+        cairn.text("ACL", "SETUSER", "extra", "on", ">extra");
+        old.text("ACL", "SETUSER", "former", "off", ">former");
+        old.text("ACL", "SETUSER", "default", "off");
+        String login = "redis://admin:secret@";
+
+        assertPrints(
+                check(login + old, login + cairn).exited(3),
+                "problem: the user default lets clients without a password",
+                "the user former is enabled on " + cairn + ", but disabled",
+                "the user extra is enabled on " + cairn + ", but missing");
+
+        cairn.text("ACL", "SETUSER", "default", "off");
+        check(login + old, login + cairn).exited(0);
+    }
+
+    @Test
+    void warnsOfIncludedUsersInEitherDirection() throws IOException {
+        Path users = Files.writeString(testbed.directory().resolve("users.conf"), "user app on >app ~* +@all\n");
+        Node old = redis("--include", users.toString());
+        Node cairn = cairn("--include", users.toString());
+        for (CommandRun run : List.of(check(old, cairn), check(cairn, old))) {
+            assertPrints(run.exited(0), "CONFIG REWRITE on " + old, "an included file");
+        }
+    }
+
+    @Test
+    void comparesRenamedCommands() throws IOException {
+        Node old = redis("--rename-command", "FLUSHDB", "WIPE", "--rename-command", "KEYS", "");
+        Node plain = cairn();
+        Node same = cairn("--rename-command", "FLUSHDB", "WIPE");
+        assertPrints(check(old, plain).exited(0), "has not: FLUSHDB, KEYS");
+
+        old.text("WIPE");
+        assertPrints(check(old, plain).exited(3), "replicates these commands: FLUSHDB");
+        CommandRun run = check(old, same).exited(0);
+        assertPrints(run, old + " skips the write commands that it has renamed: FLUSHDB");
+        assertFalse(run.out().contains("lacks"), run::toString);
+
+        same.text("WIPE");
+        assertPrints(check(same, old).exited(3), "replicates these commands: FLUSHDB");
+    }
+
+    @Test
+    void adviceForAnOutdatedServerLeadsBack() throws IOException {
+        Node old = redis();
+        Node cairn = cairn();
+        old.text("SET", "key", "outdated");
+        cairn.text("SET", "key", "current");
+        assertPrints(check(cairn, old).exited(3), "REPLICAOF 127.0.0.1 " + cairn.port() + " on it");
+
+        old.follow(cairn);
+        migrate("--cut-over", "--no-scan", cairn, old).exited(0);
+        assertEquals("current", old.text("GETDEL", "key"));
+    }
+
+    /** Follows the steps of the guide. */
+    @Test
+    void sourceWithoutConfigIsCutOverByHand() throws Exception {
+        Node old = redis("--rename-command", "CONFIG", "");
+        Node cairn = cairn();
+        assertPrints(check(old, cairn).exited(3), old + " refuses CONFIG", "\"Without CONFIG\"");
+
+        try (CountingWriter writer = new CountingWriter(testbed.closeLater(old.connect()))) {
+            cairn.follow(old);
+            cairn.text("SAVEROLE");
+            cairn.awaitInfo("master_link_status:up", "link_catching_up:0");
+            old.awaitReply("OK", "FAILOVER", "TO", "127.0.0.1", cairn.port(), "TIMEOUT", Await.PATIENCE_MILLIS);
+            cairn.awaitInfo("role:master");
+            assertEquals(writer.acknowledged() + 1, cairn.call("INCR", "counter"));
+        }
+    }
+}
