@@ -1,6 +1,10 @@
 package io.cairn.engine;
 
-/** Prepares for a promotion that the engine has accepted, before the engine changes anything. */
+/**
+ * Prepares for a promotion that the engine has accepted, before the engine changes anything.
+ *
+ * <p><i>Confined to the promoting thread.</i>
+ */
 @FunctionalInterface
 public interface PromotionListener {
     /**
