@@ -583,6 +583,7 @@ public final class Replication {
         node.refresh();
         leader.tick();
         watchApplyLag();
+        feeds.shareLargeWriters(voter);
         outage.sample(link, engine.offset(), engine.clock().monotonicMillis());
         TailFetch fetching = fetch;
         if (fetching != null) {
@@ -606,7 +607,10 @@ public final class Replication {
                 ? null
                 : feeds.all().stream()
                         .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
-                        .map(ReplicaFeed::applyLag)
+                        // A replica reports no progress within one large write, and throttling would not shorten that.
+                        .map(feed -> engine.keyspace().isAtSpilledWrite(feed.acknowledged())
+                                ? new ApplyLag.Estimate(0, 0)
+                                : feed.applyLag())
                         .min(Comparator.comparingLong(ApplyLag.Estimate::millis))
                         .orElse(null);
         throttle.update(best, settings.get().maxApplyLagMillis(), engine.offset(), now);

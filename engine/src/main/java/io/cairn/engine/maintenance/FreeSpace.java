@@ -91,6 +91,8 @@ final class FreeSpace {
         seenBytes = usable;
         long min = minFreeBytes();
         long enough = enough(min);
+        context.admission().reservedDiskBytes(usable < enough ? usable / 2 : min); // deletions may use the reserve
+
         if (usable < min || (isRefusing && usable < enough)) {
             context.writeError(Refusal.DISK_NEARLY_FULL.text() + ": " + (usable >> 20)
                     + " MB are left in " + options.directory() + ", " + (enough >> 20)

@@ -9,6 +9,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.threads.PeriodicTask;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.wal.CorruptWalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -97,6 +98,10 @@ public final class Applier {
     private static final long CHUNK_BYTES = 2 << 20;
     private static final int MAX_MEMORY_FAILURES = 10;
 
+    // A large write that fails for lack of space is repeated after this many times its duration.
+    private static final long LONG_ATTEMPT_NANOS = 1_000_000_000;
+    private static final int RETRY_FACTOR = 4;
+
     private final EngineContext context;
     private final CommittableBatch batch;
     private final CommandExecutor executor;
@@ -111,6 +116,7 @@ public final class Applier {
     private volatile boolean closed;
     private @Nullable Replay replay;
     private @Nullable String lastReason; // last disk error logged; confined to the applier thread
+    private long retryNanos = Stopwatch.nanos();
     private int memoryFailures; // consecutive OutOfMemoryErrors, which may be transient
 
     public Applier(EngineContext context, CommittableBatch batch, CommandExecutor executor) {
@@ -205,7 +211,8 @@ public final class Applier {
         if (replay != null && !replay.isOf(keyspace)) {
             closeReplay(); // the link has moved on, and the reader would keep a deleted segment open
         }
-        if (keyspace.lagBytes() == 0) {
+        long beganNanos = Stopwatch.nanos();
+        if (keyspace.lagBytes() == 0 || beganNanos - retryNanos < 0) {
             return false;
         }
         try {
@@ -234,6 +241,8 @@ public final class Applier {
             }
         } catch (StoreFullException e) {
             closeReplay();
+            long tookNanos = Stopwatch.nanos() - beganNanos;
+            retryNanos = beganNanos + (tookNanos < LONG_ATTEMPT_NANOS ? 0 : RETRY_FACTOR * tookNanos);
             LOG.debug("the data disk is full; waiting to apply the replication stream", e);
         } catch (IOException | RuntimeException | Error e) {
             closeReplay();

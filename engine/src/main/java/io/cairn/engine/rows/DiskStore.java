@@ -31,8 +31,12 @@ public interface DiskStore extends RowStore {
     /** Completes {@link #writeExceptRowCache}. Call it after a failure too; it does nothing if no row was written. */
     void updateRowCache(RowBatch batch);
 
-    /** Creates a place for the changes of a batch that do not fit into the heap. The caller must close it. */
-    Spill newSpill();
+    /**
+     * Creates a place for the changes of a batch that do not fit into the heap. The caller must close it.
+     *
+     * @param reservedBytes the free disk space that it leaves, by throwing {@link StoreFullException}
+     */
+    Spill newSpill(long reservedBytes);
 
     /**
      * Writes a batch together with a spill. It waits for the disk before and after {@code commit}, but not within it. The

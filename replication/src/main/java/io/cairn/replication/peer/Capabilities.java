@@ -104,7 +104,7 @@ public final class Capabilities {
 
     /**
      * The replica applies writes whose rows exceed its heap. While one of its own replicas does not, it adds
-     * {@code SMALL-WRITES 1} to its acknowledgements.
+     * {@code SMALL-WRITES 1} to its acknowledgements. A {@link #MESSAGE} of this name lists the members that apply them.
      */
     public static final String LARGE_WRITES = "large-writes";
 

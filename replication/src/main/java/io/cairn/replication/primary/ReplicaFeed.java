@@ -72,6 +72,7 @@ public final class ReplicaFeed {
     private final ValueType newestType; // that the replica itself supports
     private volatile ValueType newestChainedType = ValueType.NEWEST; // that its own replicas support
     private volatile boolean chainNeedsSmallWrites;
+    private volatile String sharedLargeWriters = "";
     private volatile boolean isSentModuleValues; // in the snapshot
     private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
@@ -214,6 +215,14 @@ public final class ReplicaFeed {
     /** Whether the replica, or one that is chained to it, would stop at a write that exceeds its heap. */
     boolean needsSmallWrites() {
         return (hello.needsSmallWrites() || chainNeedsSmallWrites) && !hello.isFetching();
+    }
+
+    void shareLargeWriters(String nodes) {
+        String name = Capabilities.MESSAGE + Capabilities.LARGE_WRITES;
+        if (!nodes.equals(sharedLargeWriters) && accepts(name) && messages.offer("+" + name + " " + nodes + "\r\n")) {
+            sharedLargeWriters = nodes;
+            wake();
+        }
     }
 
     /** The options that the replica announced. */

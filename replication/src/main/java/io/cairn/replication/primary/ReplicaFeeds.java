@@ -108,6 +108,7 @@ public final class ReplicaFeeds {
             Executor encoders,
             LongSupplier heapBytes) {
         this.engine = engine;
+        messages.handle(Capabilities.LARGE_WRITES, typeSupport::learnLargeWriters);
         this.settings = settings;
         this.snapshots = snapshots;
         this.encoders = encoders;
@@ -549,6 +550,14 @@ public final class ReplicaFeeds {
             }
         }
         return engine.isReplica() ? null : typeSupport.memberSpillRefusal(voter);
+    }
+
+    /** Tells the replicas of a primary which members apply large writes, unless they know. Call it periodically. */
+    public void shareLargeWriters(Voter voter) {
+        String nodes = engine.isReplica() || feeds.isEmpty() ? "" : typeSupport.largeWriters(voter);
+        if (!nodes.isEmpty()) {
+            feeds.forEach(feed -> feed.shareLargeWriters(nodes));
+        }
     }
 
     void remove(ReplicaFeed feed) {

@@ -2,13 +2,13 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.quorum.Membership;
-import io.cairn.replication.quorum.Quorum;
 import io.cairn.replication.quorum.QuorumHello;
-import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,7 +24,9 @@ final class TypeSupport {
     /** The limit on the size of each map, since replicas come and go. */
     private static final int MAX_REPLICAS = 1024;
 
-    private final Map<String, ReplicaHello> helloByNode = new ConcurrentHashMap<>();
+    private final Map<String, ValueType> newestByNode = new ConcurrentHashMap<>();
+    private final Map<String, Boolean> largeWriters = new ConcurrentHashMap<>(); // by node ID
+
     private final Map<String, Integer> abandonedByAddress = new ConcurrentHashMap<>();
 
     /** Describes a Cairn replica of an earlier release. */
@@ -36,7 +38,8 @@ final class TypeSupport {
     void connected(String replica, ReplicaHello hello, ValueType used) {
         QuorumHello quorumHello = hello.quorumHello();
         if (quorumHello != null) {
-            limit(helloByNode).put(quorumHello.report().node(), hello);
+            limit(newestByNode).put(quorumHello.report().node(), hello.newestType());
+            limit(largeWriters).put(quorumHello.report().node(), !hello.needsSmallWrites());
         }
         if (used.isNewerThan(hello.newestType())) {
             LOG.warn(
@@ -54,7 +57,7 @@ final class TypeSupport {
      */
     @Nullable
     String memberRefusal(ValueType type, Voter voter, ValueType used) {
-        String member = firstMember(voter, hello -> type.isNewerThan(hello == null ? used : hello.newestType()));
+        String member = firstMember(voter, node -> type.isNewerThan(newestByNode.getOrDefault(node, used)));
         return member == null
                 ? null
                 : "ERR quorum member " + member + " is not known to support the type " + type.typeName()
@@ -64,28 +67,39 @@ final class TypeSupport {
     /** Like {@link #memberRefusal}, for the writes that exceed the heap. */
     @Nullable
     String memberSpillRefusal(Voter voter) {
-        String member = firstMember(voter, hello -> hello == null || hello.needsSmallWrites());
+        String member = firstMember(voter, node -> !largeWriters.getOrDefault(node, false));
         return member == null
                 ? null
                 : "quorum member " + member
                         + " is not known to run release 1.4 or later: reconnect, upgrade or remove it";
     }
 
-    /** Returns another member whose last hello, which is null if it has sent none, meets a condition. */
-    private @Nullable String firstMember(Voter voter, Predicate<@Nullable ReplicaHello> lacks) {
+    /** Returns the members that are known to apply large writes, separated by spaces. */
+    String largeWriters(Voter voter) {
+        return members(voter)
+                .filter(node -> node.equals(voter.report().node()) || largeWriters.getOrDefault(node, false))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** Takes the {@link #largeWriters} of the primary, which may be absent when this node succeeds it. */
+    void learnLargeWriters(String nodes) {
+        largeWriters.clear();
+        Stream.of(nodes.split(" ")).limit(MAX_REPLICAS).forEach(node -> largeWriters.put(node, true));
+    }
+
+    private static @Nullable String firstMember(Voter voter, Predicate<String> lacks) {
+        return members(voter)
+                .filter(lacks)
+                .filter(node -> !node.equals(voter.report().node()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    private static Stream<String> members(Voter voter) {
         Membership membership = voter.state().membership();
-        if (membership == null || !membership.isSynchronous()) {
-            return null;
-        }
-        Report own = voter.report();
-        for (Quorum quorum : membership.quorums()) {
-            for (String member : quorum.members()) {
-                if (lacks.test(helloByNode.get(member)) && !member.equals(own.node())) {
-                    return member;
-                }
-            }
-        }
-        return null;
+        return membership == null || !membership.isSynchronous()
+                ? Stream.of()
+                : membership.quorums().stream().flatMap(quorum -> quorum.members().stream());
     }
 
     /** Records that Redis or Valkey did not acknowledge a snapshot with module values. Warns at attempt 2, 4, 8 and so on. */

@@ -17,7 +17,6 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.Spill;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +39,7 @@ final class BatchCommit implements Commit {
 
     private @Nullable RowStore store; // the store that created the row batch
     private @Nullable RowBatch rows;
-    private @Nullable Spill spill;
+    private boolean isSpilled;
     private long replayedTo;
     private long nowMillis;
     private boolean exclusive;
@@ -80,7 +79,7 @@ final class BatchCommit implements Commit {
 
     /** Serializes the batch's current changes. {@code isExclusive} means that the batch runs in exclusive mode. */
     Commit of(Keyspace current, long replayed, long now, boolean isExclusive, BatchSpill spilled) {
-        spill = spilled.rows();
+        isSpilled = spilled.rows() != null;
         replayedTo = replayed;
         nowMillis = now;
         exclusive = isExclusive;
@@ -106,7 +105,7 @@ final class BatchCommit implements Commit {
             account(current.state(), table, change);
         }
         hintLog = current.hints();
-        hints = log.sets().isEmpty() || exclusive || layout.isChanged() || spill != null
+        hints = log.sets().isEmpty() || exclusive || layout.isChanged() || isSpilled
                 ? List.of()
                 : hints(current.state());
         return this;
@@ -169,10 +168,10 @@ final class BatchCommit implements Commit {
         size = null;
         sizeChange = null;
         RowBatch used = rows;
-        if (used != null && (used.size() > 0 || spill != null)) {
+        if (used != null && (used.size() > 0 || isSpilled)) {
             used.clear();
         }
-        spill = null;
+        isSpilled = false;
     }
 
     @Override
@@ -185,8 +184,8 @@ final class BatchCommit implements Commit {
     }
 
     @Override
-    public @Nullable Spill spill() {
-        return spill;
+    public boolean isSpilled() {
+        return isSpilled;
     }
 
     @Override
@@ -231,7 +230,7 @@ final class BatchCommit implements Commit {
         if (indexes != null) {
             AppliedState state = context.keyspace().state();
             indexes.committing(
-                    metas.changes(entry -> database(state, entry) == 0, new ChangedRows(elements), spill != null),
+                    metas.changes(entry -> database(state, entry) == 0, new ChangedRows(elements)),
                     layout.isChanged(),
                     state.offset());
         }

@@ -85,6 +85,18 @@ final class BatchEffects implements Commit.Log {
         return effects.size();
     }
 
+    /** Returns the heap that the effects of the current unit take, and will take when they are encoded. */
+    long effectBytes() {
+        long total = 0;
+        for (Effect effect : effects) {
+            total += WalBuffer.copiedBytes(effect.args());
+            for (byte[] arg : effect.args()) {
+                total += ChangeBytes.ARGUMENT + (long) arg.length;
+            }
+        }
+        return total;
+    }
+
     void effect(int ofDb, byte[]... args) {
         executed(args);
         effects.add(new Effect(ofDb, args));

@@ -45,7 +45,7 @@ public final class BatchNeeds {
     private int rowsLeft = Integer.MAX_VALUE; // rows that the current unit may still visit on an event loop
     private long changedBytes; // heap held by the batch's changes until it ends
     private long loadedBytes; // the part of changedBytes that a rollback does not release
-    private long broughtBytes; // the part of changedBytes that a spill does not release
+
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
     private boolean isLimited; // the unit is replayed, and has the next two fields
@@ -138,7 +138,7 @@ public final class BatchNeeds {
         for (byte[] arg : args) {
             bytes += arg.length;
         }
-        broughtBytes += bytes;
+
         count(bytes);
     }
 
@@ -203,7 +203,8 @@ public final class BatchNeeds {
      */
     long spilled(long bytes) {
         loadedBytes = 0;
-        changedBytes = broughtBytes + bytes;
+        changedBytes = Math.min(changedBytes, bytes); // a spill never refuses what would fit without it
+
         return changedBytes;
     }
 
@@ -375,7 +376,7 @@ public final class BatchNeeds {
         endUnit();
         changedBytes = 0;
         loadedBytes = 0;
-        broughtBytes = 0;
+
         if (sharedBytes > 0) {
             batch.context.sharedHeap().releaseBytes(sharedBytes);
             sharedBytes = 0;

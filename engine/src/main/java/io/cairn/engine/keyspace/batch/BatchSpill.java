@@ -109,14 +109,17 @@ final class BatchSpill {
         return refusal == null;
     }
 
+    /** Fails a unit that this node would log, if a replica has no {@link Slices} and no spills. */
+    void requireAtReplicas() {
+        String replica = isLogged ? batch.context.admission().spillRefusal() : null;
+        if (replica != null) {
+            throw new BatchTooLargeException(batch.needs.maxHeapBytes(), replica);
+        }
+    }
+
     /** Completes the spill of a batch that is about to commit, if it has one. */
     void beforeCommit() {
-        if (spill != null && isLogged) {
-            String late = batch.context.admission().spillRefusal(); // a replica may have connected meanwhile
-            if (late != null) {
-                throw new BatchTooLargeException(batch.needs.maxHeapBytes(), late);
-            }
-        }
+
         if (spill != null || (batch.needs.uncommittedBytes() > FORCED_BYTES && isPossible())) {
             spillElements();
         }
@@ -126,14 +129,16 @@ final class BatchSpill {
         count++; // first, so that the rollback after a failure discards everything
         batch.undo.clear();
         long keyBytes = batch.metas.park(spillElements());
-        keptBytes = batch.needs.spilled(keyBytes + (long) ChangeBytes.EFFECT * batch.log.effects());
+        keptBytes = batch.needs.spilled(keyBytes + batch.log.effectBytes());
         batch.access.avoidDiskUnderLock(false);
         batch.context.steps().at(Step.SPILLED);
     }
 
     private Spill spillElements() {
         Keyspace keyspace = batch.current();
-        Spill into = spill == null ? keyspace.diskStore().newSpill() : spill;
+        Spill into = spill == null
+                ? keyspace.diskStore().newSpill(batch.context.admission().reservedDiskBytes())
+                : spill;
         spill = into;
         LiveSize size = keyspace.liveSize();
         if (size != null) {

@@ -19,8 +19,8 @@ final class ChangeBytes {
     /** What a key holds after a spill, apart from its rows. */
     static final int SPILLED_KEY = 120;
 
-    /** What a command to log holds after a spill, apart from its arguments. */
-    static final int EFFECT = 100;
+    /** The overhead of an argument that is retained until its command is logged. */
+    static final int ARGUMENT = 24;
 
     /** The overhead of one change: the new value, its undo record and its table entries. */
     private static final int CHANGE = 105;

@@ -8,10 +8,16 @@ import org.jspecify.annotations.Nullable;
 /** The element rows of a batch at one moment, for the search indexes. */
 final class ChangedRows implements KeyChange.Rows {
     private final RowOverlay rows;
+    private final boolean isSpilled;
     private @Nullable Map<Long, Long> bytesByVersion;
 
     ChangedRows(RowOverlays overlays) {
         rows = overlays.of(Family.ROWS);
+        isSpilled = overlays.isSpilled();
+    }
+
+    boolean isSpilled() {
+        return isSpilled;
     }
 
     @Override

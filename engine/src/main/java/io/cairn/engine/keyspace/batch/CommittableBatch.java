@@ -7,9 +7,11 @@ import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
+import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -117,9 +119,12 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
             }
             if (isDirty()) {
                 spill.beforeCommit();
-                current.commit(changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive(), spill));
-                if (spill.rows() != null) {
-                    context.spilledWrites.increment();
+                Commit commit = changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive(), spill);
+                Spill spilled = spill.rows();
+                if (spilled == null) {
+                    current.commit(commit);
+                } else {
+                    commit(current, commit, spilled);
                 }
                 context.counted(log.changes());
             } else {
@@ -135,6 +140,14 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         end();
         outcomes.committed(offset);
         return offset;
+    }
+
+    private void commit(Keyspace current, Commit commit, Spill spilled) {
+        current.diskStore().commit(spilled, commit.rows(), () -> {
+            spill.requireAtReplicas(); // one may have connected meanwhile
+            current.commit(commit);
+        });
+        context.spilledWrites.increment();
     }
 
     /** Discards all uncommitted changes and releases all stripes. */

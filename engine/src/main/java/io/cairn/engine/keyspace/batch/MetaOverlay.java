@@ -132,7 +132,10 @@ final class MetaOverlay {
             return touches > 0;
         }
 
-        KeyChange change(KeyChange.Rows rows) {
+        KeyChange change(ChangedRows rows) {
+            if (rows.isSpilled()) { // the rows on the heap do not show what has changed
+                return new KeyChange(key, null, row, true, rows);
+            }
             return new KeyChange(key, completeOriginal == null ? original : completeOriginal, row, isAssumed, rows);
         }
 
@@ -343,15 +346,11 @@ final class MetaOverlay {
     }
 
     /** Returns the changes of the {@link #modifiedKeys}. */
-    List<KeyChange> changes(Predicate<Entry> isSelected, KeyChange.Rows rows, boolean isSpilled) {
+    List<KeyChange> changes(Predicate<Entry> isSelected, ChangedRows rows) {
         List<KeyChange> changes = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             if ((ordered[i].touched() || ordered[i].changed()) && isSelected.test(ordered[i])) {
-                // After a spill, the rows on the heap do not show what has changed.
-                changes.add(
-                        isSpilled
-                                ? new KeyChange(ordered[i].key, null, ordered[i].row, true, rows)
-                                : ordered[i].change(rows));
+                changes.add(ordered[i].change(rows));
             }
         }
         return changes;

@@ -72,7 +72,7 @@ final class ModifiedKeys {
     }
 
     /** Returns the changes in database 0 after the first {@code kept} ones. A key may occur several times. */
-    Stream<KeyChange> changesSince(int kept, KeyChange.Rows rows) {
+    Stream<KeyChange> changesSince(int kept, ChangedRows rows) {
         return Arrays.stream(entries, kept, size)
                 .filter(Objects::nonNull)
                 .filter(entry -> entry.db == 0)

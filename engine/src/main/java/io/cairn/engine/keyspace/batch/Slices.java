@@ -14,6 +14,8 @@ public final class Slices {
 
     private final CommandBatch batch;
     private long bytes;
+    private long collectedBytes; // the heap that all elements would take at once
+
     private long readBytes; // reserved for the large elements that the slice has read
 
     /** Begins the first slice. */
@@ -24,6 +26,7 @@ public final class Slices {
     /** Adds an element to the slice, of which this many bytes were read. */
     public void add(long elementBytes) {
         bytes += ELEMENT_BYTES + elementBytes;
+        collectedBytes += ChangeBytes.ARGUMENT + elementBytes;
         if (elementBytes > BatchNeeds.SMALL_BYTES) {
             readBytes += BatchNeeds.ROW_COPIES * elementBytes;
         }
@@ -45,6 +48,9 @@ public final class Slices {
         batch.needs.heldBytes(Math.max(0, batch.needs.heldBytes() - readBytes));
         bytes = 0;
         readBytes = 0;
+        if (collectedBytes > batch.needs.maxHeapBytes()) {
+            batch.spill.requireAtReplicas();
+        }
         batch.spillIfLarge();
     }
 }

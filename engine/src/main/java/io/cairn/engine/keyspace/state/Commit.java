@@ -3,10 +3,8 @@ package io.cairn.engine.keyspace.state;
 import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.Spill;
 import java.nio.ByteBuffer;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * What a batch passes to its {@link Keyspace} to commit: the rows, the WAL record, and callbacks for the steps of the
@@ -36,10 +34,8 @@ public interface Commit {
     /** Returns the rows to write. */
     RowBatch rows();
 
-    /** Returns the further rows of a large write, or null. */
-    default @Nullable Spill spill() {
-        return null;
-    }
+    /** Returns whether most rows are in a spill. */
+    boolean isSpilled();
 
     /** Returns the commands to append to the WAL. */
     Log log();

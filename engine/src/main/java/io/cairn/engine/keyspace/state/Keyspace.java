@@ -8,7 +8,6 @@ import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
-import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.NoWal;
@@ -50,6 +49,9 @@ import org.slf4j.LoggerFactory;
 public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
 
+    /** The longest SELECT that can precede the commands of a commit. */
+    private static final int SELECT_BYTES = 27;
+
     private final RowStore store;
     private final @Nullable DiskStore disk; // the same store, if it is on disk
     private final Consumer<RowBatch> commitWriter;
@@ -67,6 +69,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile long replayingFrom = Long.MAX_VALUE; // where the replayed commit in progress starts
     private volatile Divergence divergence = Divergence.unrecorded();
     private volatile @Nullable HintLog hints;
+    private volatile long spilledFrom;
     private volatile long spilledTo = -1;
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
@@ -364,22 +367,18 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Commits a batch; see the class comment. */
-    public void commit(Commit commit) {
-        Spill spill = commit.spill();
-        if (spill == null) {
-            logAndWrite(commit);
-        } else {
-            diskStore().commit(spill, commit.rows(), () -> logAndWrite(commit));
-        }
-    }
-
     /** Returns the offset after the last write that has spilled since this keyspace was opened, or -1. */
     public long spilledTo() {
         return spilledTo;
     }
 
-    private void logAndWrite(Commit commit) {
+    /** Returns whether a replica with this applied offset is working on the last write that this primary has spilled. */
+    public boolean isAtSpilledWrite(long applied) {
+        return applied < spilledTo && applied >= spilledFrom;
+    }
+
+    /** Commits a batch; see the class comment. */
+    public void commit(Commit commit) {
         try {
             if (disk != null) {
                 disk.prefetch(commit.rows());
@@ -458,7 +457,8 @@ public final class Keyspace implements AutoCloseable {
     private void write(Commit commit) {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
-        if (commit.spill() != null) {
+        if (commit.isSpilled()) {
+            spilledFrom = state.offset() - commit.log().size() - SELECT_BYTES;
             spilledTo = state.offset();
         }
         commit.count(state);

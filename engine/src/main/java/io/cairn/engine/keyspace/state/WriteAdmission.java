@@ -62,6 +62,7 @@ public final class WriteAdmission {
     private volatile BooleanSupplier throttleCheck = () -> false;
     private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
     private volatile Supplier<@Nullable String> spillCheck = () -> null;
+    private volatile long reservedDiskBytes;
     private volatile LongSupplier capacity = () -> Long.MAX_VALUE;
     private final List<Object> defaultChecks = List.of(pauseCheck, throttleCheck, typeCheck);
     private volatile boolean isBeingWired;
@@ -159,6 +160,16 @@ public final class WriteAdmission {
     /** Sets the source of {@link #spillRefusal}. */
     public void spillCheck(Supplier<@Nullable String> check) {
         spillCheck = check;
+    }
+
+    /** Returns the free disk space that temporary files must leave, so that other writes stay admitted. */
+    public long reservedDiskBytes() {
+        return reservedDiskBytes;
+    }
+
+    /** Sets {@link #reservedDiskBytes()}. */
+    public void reservedDiskBytes(long bytes) {
+        reservedDiskBytes = bytes;
     }
 
     /** Returns the size that no value could exceed, even if the node held nothing else. */

@@ -348,9 +348,9 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public Spill newSpill() {
+    public Spill newSpill(long reservedBytes) {
         reader.requireOpen();
-        return new RocksSpill(database, directory);
+        return new RocksSpill(database, writer, directory, reservedBytes);
     }
 
     @Override

@@ -70,6 +70,8 @@ public final class RocksSpill implements Spill {
     private static final long BUFFER_BYTES = HeapLimit.SPILL_BUFFER.bytes();
 
     private final RocksDatabase store;
+    private final RocksWriter writer;
+    private final long reservedBytes;
     private final Path directory;
     private final LRUCache cache = new LRUCache(BUFFER_BYTES, 0);
     private final BloomFilter filter = new BloomFilter(FILTER_BITS);
@@ -84,9 +86,12 @@ public final class RocksSpill implements Spill {
     private final Map<Family, RowRange> changes = new EnumMap<>(Family.class);
     private final Map<Family, RowRange> puts = new EnumMap<>(Family.class);
     private final Map<Family, Path> files = new EnumMap<>(Family.class);
+    private long writtenBytes;
 
     /** Creates an empty spill for the store in a directory. */
-    public RocksSpill(RocksDatabase store, Path storeDirectory) {
+    public RocksSpill(RocksDatabase store, RocksWriter writer, Path storeDirectory, long reservedBytes) {
+        this.writer = writer;
+        this.reservedBytes = reservedBytes;
         this.store = store;
         this.directory = storeDirectory.resolve(PREFIX + NUMBERS.incrementAndGet());
         this.memory = store.tuning().options().pool().lease(3 * BUFFER_BYTES);
@@ -142,6 +147,8 @@ public final class RocksSpill implements Spill {
                     add(part, family, family.fullKey(ofFamily.namespace(i), ofFamily.key(i)), ofFamily.row(i));
                 }
             }
+            writtenBytes += part.getDataSize();
+            writer.requireSpace(WRITE, reservedBytes + writtenBytes); // a compaction or the SST files copy all rows
             db.write(unlogged, part);
         } catch (RocksDBException e) {
             throw RocksFailures.of(WRITE, e);
@@ -162,6 +169,7 @@ public final class RocksSpill implements Spill {
     @Override
     public void park(long number, byte[] bytes) {
         try {
+            writtenBytes += bytes.length;
             db.put(unlogged, parkedKey(number), bytes);
         } catch (RocksDBException e) {
             throw RocksFailures.of(WRITE, e);

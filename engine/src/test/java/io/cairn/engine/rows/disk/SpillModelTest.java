@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowModel;
@@ -17,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compares a store with a model while batches with spills are discarded, committed, flushed late, or lost in a crash. */
@@ -53,7 +55,7 @@ class SpillModelTest {
             RowModel before = model.copy();
             switch (round % 4) {
                 case 0 -> {
-                    try (Spill spill = store.newSpill()) {
+                    try (Spill spill = store.newSpill(0)) {
                         fill(spill);
                     }
                     model = before;
@@ -89,6 +91,14 @@ class SpillModelTest {
         open();
     }
 
+    @Test
+    void aSpillLeavesTheReservedSpace() {
+        random = new Random(1);
+        try (Spill spill = store.newSpill(Long.MAX_VALUE / 2)) {
+            assertThrows(StoreFullException.class, () -> fill(spill));
+        }
+    }
+
     private void write() {
         RowBatch batch = store.newBatch();
         for (int i = 0; i < 60; i++) {
@@ -110,7 +120,7 @@ class SpillModelTest {
     }
 
     private void commit(boolean fillsDisk) {
-        try (Spill spill = store.newSpill()) {
+        try (Spill spill = store.newSpill(0)) {
             RowBatch batch = fill(spill);
             store.commit(spill, batch, () -> {
                 isDiskFull.set(fillsDisk);

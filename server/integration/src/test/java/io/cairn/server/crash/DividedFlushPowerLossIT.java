@@ -115,7 +115,7 @@ class DividedFlushPowerLossIT {
             if (Boolean.parseBoolean(args[2])) {
                 RowBatch large = rows(store, 3);
                 large.put(Family.SYSTEM, new byte[1], new byte[1]);
-                try (Spill spill = store.newSpill()) {
+                try (Spill spill = store.newSpill(0)) {
                     store.commit(spill, large, () -> store.write(large));
                 }
             }

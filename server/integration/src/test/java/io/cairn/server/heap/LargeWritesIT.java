@@ -1,18 +1,22 @@
 package io.cairn.server.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.FaultyDisk;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
@@ -139,6 +143,34 @@ class LargeWritesIT {
         assertMembers(MEMBERS, node);
         assertEquals(REMOVED, node.reply("EVAL", removal + "redis.call('SWAPDB', 1, 2) return n", 0));
         assertMembers(20, node);
+    }
+
+    @Test
+    void theCommandsThatAScriptLogsStillCount() throws Exception {
+        Node node = limited();
+        String fill = "for i = 1, 1000 do redis.call('SADD', 's', string.rep('x', 900) .. ARGV[1] .. ':' .. i) end";
+        for (int part = 0; part < 12; part++) {
+            node.call("EVAL", fill, 0, part);
+        }
+        String reply = node.reply("EVAL", "for i = 1, 110 do redis.call('SPOP', 's', 100) end", 0);
+        assertTrue(reply.contains("write batch too large"), reply);
+        assertEquals("12000", node.reply("SCARD", "s"));
+    }
+
+    @Test
+    void aGroupAcceptsItWhileItsFormerPrimaryIsAbsent() throws Exception {
+        NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes");
+        StandaloneGroup group = StandaloneGroup.create(nodes.start());
+        Node former = filled(group.awaitHealthy());
+        nodes.configure("cluster-node-timeout", 3000);
+        former.stop();
+        Node primary = nodes.without(former)
+                .awaitOne("a successor", node -> node.reply("SET", "other", 1).equals("OK"));
+        primary.server().context().configure(settings -> settings.withMaxHeapBytes(6 << 20));
+        assertEquals(REMOVED, primary.reply(REMOVAL));
+        Keyspace keyspace = primary.server().context().keyspace();
+        assertTrue(keyspace.isAtSpilledWrite(keyspace.spilledTo() - 1));
+        assertFalse(keyspace.isAtSpilledWrite(keyspace.spilledTo()));
     }
 
     @Test
