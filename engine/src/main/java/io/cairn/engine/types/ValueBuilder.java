@@ -79,7 +79,9 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     /** Opens a collection of {@code count} elements. */
     public void begin(ValueType type, long count) {
         CollectionType collection = DataTypes.collection(type);
-        NewRows target = open(collection.loadsRowsOnce(count, batch.limits()), count);
+        boolean isLongList = type == ValueType.LIST && count == UNKNOWN_COUNT;
+        NewRows target =
+                open(collection.loadsRowsOnce(count, batch.limits()), isLongList ? NewRows.MIN_INGESTED_ROWS : count);
         open = collection.loader(
                 count, MetaRow.NO_EXPIRY, batch.limits(), BatchElements.to(target, batch), target::newVersion);
     }

@@ -8,6 +8,9 @@ interface Elements {
     /** The number of elements. */
     int count();
 
+    /** The length of the blob. */
+    int blobBytes();
+
     /** The next element, with numbers as decimal text. May be called {@link #count} times. */
     byte[] next();
 }

@@ -37,6 +37,11 @@ final class Intset implements Elements {
     }
 
     @Override
+    public int blobBytes() {
+        return blob.length;
+    }
+
+    @Override
     public int count() {
         return count;
     }

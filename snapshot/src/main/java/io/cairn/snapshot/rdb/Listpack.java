@@ -119,6 +119,11 @@ final class Listpack implements Elements {
     }
 
     @Override
+    public int blobBytes() {
+        return blob.length;
+    }
+
+    @Override
     public int count() {
         return count;
     }

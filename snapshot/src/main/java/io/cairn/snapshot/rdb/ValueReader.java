@@ -4,6 +4,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads the value of one key in any encoding, and passes key and value to the sink. */
 final class ValueReader {
-    /** The limit on buffered list nodes, in stream bytes. Compressed nodes may take more in memory. */
-    private static final long MAX_KEPT_NODES_BYTES = 16L << 20;
+    /** The heap of a buffered list node, apart from its blob. */
+    private static final int NODE_BYTES = 64;
 
     private static final int NAN_SCORE = 253;
     private static final int PLUS_INFINITY = 254;
@@ -217,19 +218,20 @@ final class ValueReader {
     private boolean quicklist(int type, int db, byte[] key, long expireAtMillis)
             throws IOException, BadEncodingException {
         long nodes = source.length();
-        long keepTo = source.position() + MAX_KEPT_NODES_BYTES;
+        long spareBytes = HeapLimit.LIST_NODES.bytes();
         List<Elements> kept = new ArrayList<>();
         long count = 0;
         long read = 0;
         // The element count is not stored, so nodes are buffered, up to a limit, in order to count them first.
-        for (; read < nodes && source.position() < keepTo; read++) {
+        for (; read < nodes && spareBytes > 0; read++) {
             Elements node = node(type);
             if (node.count() > 0) {
                 kept.add(node);
+                spareBytes -= NODE_BYTES + node.blobBytes();
                 count += node.count();
             }
         }
-        if (count == 0 && read == nodes) {
+        if (count == 0) {
             return false;
         }
         sink.begin(db, key, expireAtMillis, ValueType.LIST, read == nodes ? count : EntrySink.UNKNOWN_COUNT);
@@ -237,12 +239,7 @@ final class ValueReader {
             drain(node);
         }
         for (; read < nodes; read++) {
-            Elements node = node(type);
-            drain(node);
-            count += node.count();
-        }
-        if (count == 0) {
-            throw new BadEncodingException("long list without items");
+            drain(node(type));
         }
         sink.end();
         return true;
@@ -334,6 +331,11 @@ final class ValueReader {
 
     /** A plain quicklist node, which holds one large element. */
     private record SingleElement(byte[] element) implements Elements {
+        @Override
+        public int blobBytes() {
+            return element.length;
+        }
+
         @Override
         public int count() {
             return 1;

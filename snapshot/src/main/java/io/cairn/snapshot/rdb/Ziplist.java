@@ -129,6 +129,11 @@ final class Ziplist implements Elements {
     }
 
     @Override
+    public int blobBytes() {
+        return blob.length;
+    }
+
+    @Override
     public int count() {
         return count;
     }

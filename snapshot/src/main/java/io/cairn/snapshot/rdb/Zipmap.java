@@ -60,6 +60,11 @@ final class Zipmap implements Elements {
     }
 
     @Override
+    public int blobBytes() {
+        return blob.length;
+    }
+
+    @Override
     public int count() {
         return count;
     }

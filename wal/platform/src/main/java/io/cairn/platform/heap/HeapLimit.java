@@ -109,6 +109,8 @@ public enum HeapLimit {
     DUPLICATE_CHECK(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(8)),
     /** The long members that are remembered while a sorted set is loaded. Their keys take up to as much again. */
     LONG_MEMBERS(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(64)),
+    /** The decompressed nodes of a serialized list that are buffered to count its elements. */
+    LIST_NODES(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
     /** The hash templates of an RDB that is being read. */
     HASH_TEMPLATES(Kind.THRESHOLD, ofHeap(1, 16)),
     /** The key names of an imported AOF file. No client is served meanwhile. */
