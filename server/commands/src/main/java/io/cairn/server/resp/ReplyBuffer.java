@@ -1,5 +1,6 @@
 package io.cairn.server.resp;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Queue;
@@ -22,6 +23,11 @@ public final class ReplyBuffer {
 
     private static final int MAX_CHUNK_BYTES = 64 << 10;
     private static final int SHARED_BYTES = 16 << 10;
+    private static final long COPIED_BYTES = HeapLimit.COPIED_OUTPUT.bytes();
+
+    /** A shorter string takes less heap as a copy than as a chunk. */
+    private static final int MIN_SHARED_BYTES = 96;
+
     private static final int LONG_BYTES = 20;
     private static final long[] NO_RANGES = new long[0];
 
@@ -96,14 +102,30 @@ public final class ReplyBuffer {
     public void put(byte[] source, int from, int to) {
         int length = to - from;
         if (length >= SHARED_BYTES) {
-            seal();
-            chunks0().add(new Chunk(source, from, to));
-            before += length;
+            share(new Chunk(source, from, to));
             return;
         }
         reserve(length);
         System.arraycopy(source, from, bytes, size, length);
         size += length;
+    }
+
+    /**
+     * Writes a string of a reply. A huge reply has reserved its strings only once, so most of them are referenced even
+     * if they are short.
+     */
+    void putString(byte[] source, int from, int to) {
+        if (before > COPIED_BYTES && to - from >= MIN_SHARED_BYTES) {
+            share(new Chunk(source, from, to));
+        } else {
+            put(source, from, to);
+        }
+    }
+
+    private void share(Chunk chunk) {
+        seal();
+        chunks0().add(chunk);
+        before += chunk.length();
     }
 
     /** Writes CR and LF. */
@@ -161,12 +183,13 @@ public final class ReplyBuffer {
         }
     }
 
-    /** Finishes the current chunk and starts a new one. */
+    /** Finishes the current chunk and starts a new one. A short chunk is copied, so that it does not retain a long array. */
     private void seal() {
         if (size > 0) {
-            chunks0().add(new Chunk(bytes, 0, size));
+            boolean isShort = size < bytes.length / 2;
+            chunks0().add(new Chunk(isShort ? Arrays.copyOf(bytes, size) : bytes, 0, size));
             before += size;
-            bytes = new byte[CHUNK_BYTES];
+            bytes = isShort ? bytes : new byte[CHUNK_BYTES];
             size = 0;
         }
     }
@@ -182,8 +205,13 @@ public final class ReplyBuffer {
 
     /** Moves the contents of another buffer to the end of this one. */
     public void append(ReplyBuffer other) {
-        for (Chunk chunk : other.chunks()) {
-            put(chunk.bytes(), chunk.from(), chunk.to());
+        Queue<Chunk> chunks = other.chunks();
+        for (Chunk chunk = chunks.poll(); chunk != null; chunk = chunks.poll()) {
+            if (chunks.isEmpty()) {
+                put(chunk.bytes(), chunk.from(), chunk.to());
+            } else {
+                share(chunk);
+            }
         }
     }
 
@@ -231,7 +259,7 @@ public final class ReplyBuffer {
                 long rangeStart = range < count ? ranges[range] : Long.MAX_VALUE;
                 if (position < rangeStart) {
                     int keep = (int) Math.min(chunk.to() - at, rangeStart - position);
-                    put(chunk.bytes(), at, at + keep);
+                    putString(chunk.bytes(), at, at + keep);
                     at += keep;
                     position += keep;
                     continue;

@@ -91,7 +91,7 @@ public final class ReplyEncoder {
 
     private static void writeBulk(ReplyBuffer out, byte[] bytes, int from, int to) {
         out.header('$', to - from);
-        out.put(bytes, from, to);
+        out.putString(bytes, from, to);
         out.endLine();
     }
 

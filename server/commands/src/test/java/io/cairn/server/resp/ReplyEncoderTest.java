@@ -5,12 +5,16 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.Reply;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Set;
+import java.util.zip.CRC32;
 import org.junit.jupiter.api.Test;
 
 class ReplyEncoderTest {
@@ -34,6 +38,29 @@ class ReplyEncoderTest {
     private static void assertEncoded(String resp2, String resp3, Reply reply) {
         assertEquals(resp2, encoded(reply, 2));
         assertEquals(resp3, encoded(reply, 3));
+    }
+
+    @Test
+    void doesNotCopyTheStringsOfAHugeReply() {
+        String text = "x".repeat(4000);
+        long copiedBytes = HeapLimit.COPIED_OUTPUT.bytes();
+        int count = (int) (2 * copiedBytes / text.length());
+        ReplyBuffer pooled = new ReplyBuffer(new byte[16]);
+        ReplyEncoder.write(pooled, Reply.array(Collections.nCopies(count, Reply.bulk(text))), 2);
+        ReplyBuffer out = new ReplyBuffer(new byte[16]);
+        out.append(pooled);
+        CRC32 expected = new CRC32();
+        expected.update(("*" + count + "\r\n").getBytes(StandardCharsets.US_ASCII));
+        Collections.nCopies(count, ("$4000\r\n" + text + "\r\n").getBytes(StandardCharsets.US_ASCII))
+                .forEach(expected::update);
+        CRC32 actual = new CRC32();
+        Set<byte[]> arrays = Collections.newSetFromMap(new IdentityHashMap<>());
+        for (ReplyBuffer.Chunk chunk : out.chunks()) {
+            actual.update(chunk.bytes(), chunk.from(), chunk.length());
+            arrays.add(chunk.bytes());
+        }
+        assertEquals(expected.getValue(), actual.getValue());
+        assertTrue(arrays.stream().mapToLong(array -> array.length).sum() < copiedBytes * 5 / 4);
     }
 
     @Test

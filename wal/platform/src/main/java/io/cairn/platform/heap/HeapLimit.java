@@ -89,6 +89,8 @@ public enum HeapLimit {
     LONG_STRING(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
     /** A buffer of which each thread has one. */
     THREAD_BUFFER(Kind.THRESHOLD, ofHeap(1, 1024).atMostMib(1)),
+    /** The output of a client from which even short strings are referenced instead of copied. */
+    COPIED_OUTPUT(Kind.THRESHOLD, ofHeap(1, 32)),
     /** The table of key locks, which is part of the server itself. */
     KEY_LOCKS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(2)),
     /** The cache of word stems, which is part of the server itself. */
