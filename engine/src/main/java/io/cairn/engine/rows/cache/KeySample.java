@@ -4,6 +4,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -38,8 +39,8 @@ public final class KeySample implements RowChanges.Visitor {
     private static final int LONGEST = 16;
 
     private static final int MIN_BITS = 3;
-    private static final int LANDMARKS_MAX = 1 << 16;
-    private static final long LANDMARK_BYTES_MAX = 4 << 20;
+    private static final long LANDMARK_BYTES_MAX = HeapLimit.KEY_SAMPLE.bytes();
+    private static final long LANDMARKS_MAX = LANDMARK_BYTES_MAX / 64;
     private static final int MAX_BITS = 24;
     private static final int UNKNOWN = -1;
 

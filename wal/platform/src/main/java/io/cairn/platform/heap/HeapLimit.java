@@ -91,6 +91,8 @@ public enum HeapLimit {
     THREAD_BUFFER(Kind.THRESHOLD, ofHeap(1, 1024).atMostMib(1)),
     /** The output of a client from which even short strings are referenced instead of copied. */
     COPIED_OUTPUT(Kind.THRESHOLD, ofHeap(1, 32)),
+    /** The names by which RANDOMKEY finds the keys of one database. Their index takes up to twice as much. */
+    KEY_SAMPLE(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(4)),
     /** The table of key locks, which is part of the server itself. */
     KEY_LOCKS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(2)),
     /** The cache of word stems, which is part of the server itself. */
