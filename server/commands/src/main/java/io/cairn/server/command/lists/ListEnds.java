@@ -29,6 +29,9 @@ final class ListEnds {
     static final byte[] LPOP = "LPOP".getBytes(StandardCharsets.US_ASCII);
     static final byte[] RPOP = "RPOP".getBytes(StandardCharsets.US_ASCII);
 
+    /** A replayed pop of more items trims the list instead, which keeps none of them on the heap. */
+    private static final int REPLAYED_MAX = 32;
+
     private ListEnds() {}
 
     static List<Command> commands() {
@@ -99,10 +102,22 @@ final class ListEnds {
         if (count == 0) {
             return Reply.EMPTY_ARRAY;
         }
+        if (count > REPLAYED_MAX && !call.needsReply()) {
+            return discard(call, row, atHead, count);
+        }
         List<byte[]> items = Lists.pop(call.batch(), call.db(), call.arg(1), row, atHead, count);
         notifyPopped(call, atHead, call.arg(1));
         call.changed(items.size());
         return counted ? ListCalls.bulks(items) : Reply.bulk(items.get(0));
+    }
+
+    private static Reply discard(Call call, byte[] row, boolean atHead, long count) {
+        long size = Lists.size(row);
+        long taken = Math.min(count, size);
+        Lists.trim(call.batch(), call.db(), call.arg(1), row, atHead ? taken : 0, size - 1 - (atHead ? 0 : taken));
+        notifyPopped(call, atHead, call.arg(1));
+        call.changed(taken);
+        return Reply.EMPTY_ARRAY;
     }
 
     private static Reply lmove(Call call) {

@@ -33,6 +33,9 @@ final class Pops {
     static final byte[] ZPOPMIN = "ZPOPMIN".getBytes(StandardCharsets.US_ASCII);
     static final byte[] ZPOPMAX = "ZPOPMAX".getBytes(StandardCharsets.US_ASCII);
 
+    /** A replayed pop of more members removes a range instead, which keeps only some of them on the heap. */
+    private static final int REPLAYED_MAX = 32;
+
     private Pops() {}
 
     static List<Command> commands() {
@@ -60,9 +63,25 @@ final class Pops {
         if (row == null || count == 0) {
             return Reply.EMPTY_ARRAY;
         }
+        if (count > REPLAYED_MAX && !call.needsReply()) {
+            return discard(call, row, highest, count);
+        }
         List<Scored> removed = remove(call, call.arg(1), row, highest, count);
         call.changed(removed.size());
         return reply(removed, counted && call.isResp3());
+    }
+
+    private static Reply discard(Call call, byte[] row, boolean highest, long count) {
+        long size = SortedSets.size(row);
+        if (count >= size) {
+            call.batch().set(call.db(), call.arg(1), null);
+        } else {
+            long first = highest ? size - count : 0;
+            RangeRemovals.removeRange(call, call.arg(1), row, new Range.ByRank(first, first + count - 1, false));
+        }
+        notifyPopped(call, call.arg(1), highest);
+        call.changed(Math.min(count, size));
+        return Reply.EMPTY_ARRAY;
     }
 
     /** {@link #remove} has reserved the heap for this reply. */
