@@ -238,12 +238,7 @@ public final class StreamProducers {
         }
         if (before.producers() > 0) {
             byte[] from = StreamRows.start(stream.version, StreamRows.PRODUCER);
-            try (RowCursor cursor =
-                    stream.batch.rows().cursor(Family.ROWS, from, StreamRows.end(stream.version, StreamRows.ORDER))) {
-                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                    stream.batch.rows().delete(Family.ROWS, cursor.key());
-                }
-            }
+            stream.deleteRows(from, StreamRows.end(stream.version, StreamRows.ORDER), key -> {});
         }
         stream.producers(new ProducerState(durationSeconds, max, 0, before.added(), before.duplicates()));
         return true;
