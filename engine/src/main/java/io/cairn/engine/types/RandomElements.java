@@ -100,11 +100,13 @@ public final class RandomElements {
         if (count < size && MetaRow.inRows(row)) {
             return isWorthReadingAll(count) ? atRandomIndexes(count) : drawEach(count, element -> true);
         }
-        batch.needs().requireHeapForChunks(count);
+        HeapReservation heap = batch.needs().gather(count);
         List<Element> all = all();
-        List<Element> drawn = new ArrayList<>(count);
+        List<Element> drawn = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            drawn.add(all.get(random.nextInt(all.size())));
+            Element element = all.get(random.nextInt(all.size()));
+            heap.addNew(element.end() - element.start()); // Each repeat is part of the client's output.
+            drawn.add(element);
         }
         return drawn;
     }

@@ -82,7 +82,7 @@ final class RangeRemovals {
             edit.finish();
             removed += members.size();
             if (isLogged) {
-                members.forEach(member -> logged.addNew(2L * member.member().length));
+                members.forEach(member -> logged.addNew(member.member().length));
                 SortedSetEffects.removed(call, key, members);
             }
             if (!hasMore) {
