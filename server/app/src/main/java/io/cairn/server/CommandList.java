@@ -7,7 +7,7 @@ import io.cairn.server.cluster.client.GroupCommands;
 import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
-import io.cairn.server.cluster.settings.SettingsReplication;
+import io.cairn.server.cluster.settings.SettingsOwner;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.admin.CommandCommands;
 import io.cairn.server.command.admin.CommandLogCommands;
@@ -61,7 +61,8 @@ final class CommandList {
             Predicate<Session> mayProtected,
             ShutdownSequence shutdown) {
         GroupService member = parts.group();
-        SettingsReplication sharing = member == null ? null : member.sharing();
+        SettingsOwner sharing =
+                member == null || member.sharing() == null ? parts.detachedSettings() : member.sharing();
         SettingChanges changes = sharing == null ? SettingChanges.LOCAL : sharing;
         List<Command> commands = new ArrayList<>(
                 ReplicatedCommands.stream(parts.broker(), parts.scripts().functions()));

@@ -77,6 +77,7 @@ final class CommandWiring {
                 clients.heapBudget,
                 roles.cluster,
                 roles.group,
+                storage.detachedSettings,
                 roles.replication,
                 saves,
                 backups,

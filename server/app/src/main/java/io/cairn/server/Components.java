@@ -6,6 +6,7 @@ import io.cairn.server.backup.BackupService;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.service.ClusterService;
+import io.cairn.server.cluster.settings.DetachedSettings;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.Configuration;
@@ -48,6 +49,7 @@ record Components(
         ClientBudget heapBudget,
         @Nullable ClusterService cluster,
         @Nullable GroupService group,
+        @Nullable DetachedSettings detachedSettings,
         ReplicationService replication,
         SaveCommands saves,
         BackupService backups,

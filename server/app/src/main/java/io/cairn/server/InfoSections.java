@@ -9,6 +9,7 @@ import io.cairn.platform.heap.HeapBudget;
 import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.group.GroupService;
 import io.cairn.server.cluster.service.ClusterService;
+import io.cairn.server.cluster.settings.DetachedSettings;
 import io.cairn.server.command.Modules;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
@@ -111,6 +112,10 @@ final class InfoSections {
         GroupService group = parts.group();
         if (group != null) {
             group.addTo(fields);
+        }
+        DetachedSettings detached = parts.detachedSettings();
+        if (detached != null) {
+            detached.addTo(fields);
         }
     }
 

@@ -167,6 +167,9 @@ public final class Server implements AutoCloseable {
             roles.cluster.start();
         }
         storage.recover(clients.loading);
+        if (storage.detachedSettings != null) {
+            storage.detachedSettings.start();
+        }
         storage.executor.showTo(
                 new AppliedCommands(clients.table(), clients.counters, roles.replication::primaryAddress));
         services.search.start();

@@ -2,9 +2,12 @@ package io.cairn.server;
 
 import io.cairn.engine.rows.rocks.RocksTuning;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.server.acl.Users;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.cluster.group.GroupSettings;
 import io.cairn.server.cluster.service.ClusterSettings;
+import io.cairn.server.cluster.settings.SettingSources;
+import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.ClusterDirectives;
@@ -248,6 +251,20 @@ public final class StartupRules {
             return Server.commands(empty);
         } finally {
             LocalFiles.deleteRecursively(scratch);
+        }
+    }
+
+    /** Applies the stored settings of a group to a configuration as a start does, and returns the source of each value. */
+    public static List<SettingSources.Source> settingSources(Configuration configuration, CommandTable table)
+            throws IOException {
+        SharedSettings shared = SharedSettings.open(configuration);
+        if (shared == null) {
+            return List.of();
+        }
+        try (Users users = new Users(configuration, () -> table)) {
+            users.begin();
+            shared.applyTo(users);
+            return new SettingSources(shared).all();
         }
     }
 }

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.client.Succession;
+import io.cairn.server.cluster.settings.DetachedSettings;
 import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.functions.FunctionEngine;
@@ -40,6 +41,7 @@ final class StorageWiring {
     final DumpFile dump;
     final Engine engine;
     final @Nullable SharedSettings sharedSettings;
+    final @Nullable DetachedSettings detachedSettings;
     private final Configuration configuration;
     private final EngineSettings settings;
 
@@ -47,6 +49,8 @@ final class StorageWiring {
     StorageWiring(Configuration configuration, StepObserver steps, Clock clock) throws IOException {
         this.configuration = configuration;
         sharedSettings = SharedSettings.open(configuration); // first, because it changes directives
+        detachedSettings =
+                sharedSettings != null && sharedSettings.isDetached() ? new DetachedSettings(sharedSettings) : null;
         settings = new EngineSettings(configuration);
         executor = new ReplayExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession))

@@ -48,9 +48,11 @@ public final class ConfigFile {
      * @throws ConfigException with a one-line message that gives the location, the cause and the remedy
      */
     public static void load(Configuration into, String... args) {
-        load(into, List.of(args), line -> {}, (line, reason) -> {
-            throw new ConfigException(line == null ? reason : line.where() + ", " + reason);
-        });
+        load(into, List.of(args), line -> {}, ConfigFile::refuse);
+    }
+
+    private static void refuse(@Nullable ConfigLine line, String reason) {
+        throw new ConfigException(line == null ? reason : line.where() + ", " + reason);
     }
 
     /**
@@ -61,6 +63,18 @@ public final class ConfigFile {
      */
     public static void load(
             Configuration into,
+            List<String> args,
+            Consumer<ConfigLine> accepted,
+            BiConsumer<@Nullable ConfigLine, String> rejected) {
+        PipedFiles files = new PipedFiles();
+        load(into, files, args, accepted, rejected);
+        files.consumed();
+        into.loader(again -> load(again, files, args, line -> {}, ConfigFile::refuse));
+    }
+
+    private static void load(
+            Configuration into,
+            PipedFiles files,
             List<String> args,
             Consumer<ConfigLine> accepted,
             BiConsumer<@Nullable ConfigLine, String> rejected) {
@@ -81,7 +95,7 @@ public final class ConfigFile {
                 rejected.accept(line, line == null ? reason : file.explained(line.text(), reason));
             }
         };
-        Path path = new ConfigReader(new PipedFiles(), into.text(Directives.DIR), listener).read(args);
+        Path path = new ConfigReader(files, into.text(Directives.DIR), listener).read(args);
         if (path != null) {
             into.file(path);
         }
@@ -100,6 +114,7 @@ public final class ConfigFile {
      * @throws ConfigException with a one-line message that gives the line and the cause
      */
     public static void loadLines(Configuration into, List<ConfigLine> lines) {
+        into.loader(again -> loadLines(again, lines));
         ConfigFile file = new ConfigFile(into);
         for (ConfigLine line : lines) {
             try {
@@ -133,10 +148,7 @@ public final class ConfigFile {
             case "loadmodule", "loadmodule-ex" ->
                 into.warn("modules cannot be loaded, so only the built-in types are available: "
                         + String.join(" ", words.subList(0, Math.min(2, words.size())))); // arguments may be passwords
-            default -> {
-                directive(words);
-                into.addSource(words.get(0), line.source());
-            }
+            default -> directive(words);
         }
     }
 
@@ -235,7 +247,7 @@ public final class ConfigFile {
                 continue; // the current users are appended below
             }
             Directive directive = directive(configuration, line);
-            if (directive == null) {
+            if (directive == null || (directive.equals(Directives.REQUIREPASS) && configuration.keepsPasswordLine())) {
                 lines.add(line);
             } else if (written.add(directive)) {
                 add(lines, configuration, directive);

@@ -50,12 +50,13 @@ public final class Configuration {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
-    private final Map<String, Set<String>> sources = new LinkedHashMap<>();
     private final boolean isEmbedded;
     private volatile Supplier<List<String>> users = List::of;
     private volatile Consumer<String> password = value -> {};
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
+    private volatile Consumer<Configuration> loader = again -> {};
+    private volatile BooleanSupplier keepsPasswordLine = () -> false;
     private volatile BooleanSupplier hasJoinedGroup = () -> false;
 
     /** Creates a configuration with the default values. */
@@ -166,6 +167,31 @@ public final class Configuration {
         file = path;
     }
 
+    /** Sets what loads the same files and arguments into another configuration. */
+    void loader(Consumer<Configuration> load) {
+        loader = load;
+    }
+
+    /**
+     * Returns what a restart would load now. Pipes keep the contents that they had at startup. Calls must not overlap.
+     *
+     * @throws ConfigException if a file has become unreadable or invalid
+     */
+    public Configuration reread() {
+        Configuration again = new Configuration(isEmbedded);
+        loader.accept(again);
+        return again;
+    }
+
+    /** Sets the condition under which CONFIG REWRITE keeps the line of a {@code requirepass} that has been cleared. */
+    public void keepPasswordLineIf(BooleanSupplier condition) {
+        keepsPasswordLine = condition;
+    }
+
+    boolean keepsPasswordLine() {
+        return text(Directives.REQUIREPASS).isEmpty() && keepsPasswordLine.getAsBoolean();
+    }
+
     /** Finds a directive by name or alias, ignoring case; null if there is none. */
     public @Nullable Directive find(String name) {
         return byName.get(name.toLowerCase(Locale.ROOT));
@@ -256,19 +282,6 @@ public final class Configuration {
         values.put(directive.name(), directive.parse(words, current));
         if (directive.equals(Directives.SAVE)) {
             saveAsSet();
-        }
-    }
-
-    /** The {@linkplain ConfigLine#source sources} of the lines that have set the directive of this name. */
-    public Set<String> sources(String name) {
-        return Set.copyOf(sources.getOrDefault(name, Set.of()));
-    }
-
-    /** Adds to the {@link #sources} of a name or an alias. Call it only before the server starts. */
-    void addSource(String name, String source) {
-        Directive directive = find(name);
-        if (directive != null) {
-            sources.computeIfAbsent(directive.name(), any -> new HashSet<>()).add(source);
         }
     }
 

@@ -11,6 +11,9 @@ import io.cairn.server.config.Directive.Section;
 public final class GroupDirectives {
     static final Section SECTION = new Section("standalone group");
 
+    /** The name of the file in the data directory that holds the shared settings. */
+    public static final String SETTINGS_FILE = "group-settings";
+
     public static final Directive ENABLED = SECTION.directive(Kind.YES_NO, "group-enabled", "no")
             .fixed()
             .doc(

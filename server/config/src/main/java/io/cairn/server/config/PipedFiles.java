@@ -28,6 +28,12 @@ public final class PipedFiles {
 
     private final Map<String, byte[]> contents = new LinkedHashMap<>();
     private @Nullable String inherited = System.getProperty(PROPERTY); // null once it has been read
+    private boolean isConsumed;
+
+    /** Declares that all pipes have been consumed, so that reading the configuration again never waits for one. */
+    void consumed() {
+        isConsumed = true;
+    }
 
     /** Reads a file of any kind. */
     byte[] read(Path path) throws IOException {
@@ -35,6 +41,9 @@ public final class PipedFiles {
         byte[] known = isRegular ? null : known(path.toString());
         if (known != null) {
             return known;
+        }
+        if (isConsumed && !isRegular && Files.exists(path)) {
+            return new byte[0];
         }
         try (InputStream in = Files.newInputStream(path)) {
             return isRegular ? all(in) : remember(path.toString(), all(in));
@@ -44,7 +53,7 @@ public final class PipedFiles {
     /** Reads standard input. */
     byte[] readStandardInput() throws IOException {
         byte[] known = known("-");
-        return known != null ? known : remember("-", all(System.in));
+        return known != null ? known : isConsumed ? new byte[0] : remember("-", all(System.in));
     }
 
     private static byte[] all(InputStream in) throws IOException {

@@ -3,6 +3,7 @@ package io.cairn.server.acl;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
+import io.cairn.server.acl.ConfiguredUsers.DefaultLine;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigText;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -69,6 +71,7 @@ public final class Users implements AutoCloseable {
     private final Map<String, Long> bytesByName = new HashMap<>(); // guarded by this
     private long bytes; // sum of bytesByName; guarded by this
     private @Nullable KnownCommands commands;
+    private volatile @Nullable ConfiguredUsers initial;
 
     /**
      * Creates a registry with an unrestricted {@code default} user. {@code table} is a supplier because the command
@@ -92,21 +95,57 @@ public final class Users implements AutoCloseable {
      */
     public synchronized void begin() {
         commands = new KnownCommands(table.get());
-        first.become(guarded(everything(known())));
-        if (configuration.text(Directives.ACLFILE).isEmpty()) {
-            Map<String, String> sources = new HashMap<>();
-            configuration.userLines().forEach(line -> add(line, sources));
-        } else if (configuration.userLines().isEmpty()) {
-            try {
-                replace(AclFile.read(file(), known(), opensChannels()));
-            } catch (AclException e) {
-                throw new ConfigException(e.reason());
-            }
-        } else {
+        if (haveFile() && !configuration.userLines().isEmpty()) {
             throw new ConfigException(BOTH);
+        }
+        try {
+            Map<String, User> defined = read(configuration);
+            initial = describe(defined, configuration);
+            replace(defined);
+        } catch (AclException e) {
+            throw new ConfigException(e.reason());
         }
         forgetPassword();
         configuration.users(this::configurationLines, this::password);
+    }
+
+    /** The users that {@link #begin} has created. */
+    public ConfiguredUsers initial() {
+        return Objects.requireNonNull(initial, "users accessed before begin()");
+    }
+
+    /**
+     * Reads the users of this server's ACL file, or else of the configuration's lines, without applying them.
+     *
+     * @throws AclException if the ACL file has errors
+     * @throws ConfigException if a line of the configuration has errors
+     */
+    public ConfiguredUsers configured(Configuration source) {
+        return describe(read(source), source);
+    }
+
+    private Map<String, User> read(Configuration source) {
+        if (haveFile()) {
+            return AclFile.read(file(), known(), opensChannels(source));
+        }
+        Map<String, User> defined = new HashMap<>();
+        Map<String, String> sources = new HashMap<>();
+        source.userLines().forEach(line -> add(line, opensChannels(source), sources, defined));
+        return defined;
+    }
+
+    private ConfiguredUsers describe(Map<String, User> defined, Configuration source) {
+        Map<String, String> rules = new HashMap<>();
+        defined.forEach((name, user) -> rules.put(name, user.toString()));
+        User line = defined.get(DEFAULT);
+        rules.put(
+                DEFAULT,
+                guarded(line == null ? everything(known()) : line, source).toString());
+        String password = source.text(Directives.REQUIREPASS);
+        return new ConfiguredUsers(
+                Map.copyOf(rules),
+                line == null ? DefaultLine.OMITTED : line.isOpen() ? DefaultLine.NOPASS : DefaultLine.PROTECTED,
+                password.isEmpty() ? null : PasswordHash.of(password.getBytes(StandardCharsets.UTF_8)));
     }
 
     /** Returns every error that {@link #begin} could stop at. Call it instead of {@link #begin}. */
@@ -116,7 +155,7 @@ public final class Users implements AutoCloseable {
         Map<String, String> sources = new HashMap<>();
         for (UserLine line : configuration.userLines()) {
             try {
-                add(line, sources);
+                add(line, opensChannels(), sources, new HashMap<>());
             } catch (ConfigException e) {
                 errors.add(String.valueOf(e.getMessage()));
             }
@@ -139,7 +178,11 @@ public final class Users implements AutoCloseable {
     }
 
     private boolean opensChannels() {
-        return configuration.text(Directives.PUBSUB_DEFAULT).equals("allchannels");
+        return opensChannels(configuration);
+    }
+
+    private static boolean opensChannels(Configuration source) {
+        return source.text(Directives.PUBSUB_DEFAULT).equals("allchannels");
     }
 
     private Path file() {
@@ -147,21 +190,21 @@ public final class Users implements AutoCloseable {
     }
 
     /**
-     * Creates the user of a configuration line. It replaces a definition from another file, because CONFIG REWRITE
+     * Parses the user of a configuration line. It replaces a definition from another file, because CONFIG REWRITE
      * writes all users after the includes.
      */
-    private void add(UserLine line, Map<String, String> sources) {
+    private void add(UserLine line, boolean opensChannels, Map<String, String> sources, Map<String, User> into) {
         try {
             String name = UserDraft.name(line.name().getBytes(StandardCharsets.ISO_8859_1));
             if (line.source().equals(sources.put(name, line.source()))) {
                 throw new AclException("Duplicate user found. A user can only be defined once in config files");
             }
-            UserDraft draft = UserDraft.of(known(), opensChannels());
+            UserDraft draft = UserDraft.of(known(), opensChannels);
             if (name.equals(DEFAULT)) {
                 draft.apply("reset");
             }
             draft.apply(line.rules(), "Error in rule", UserDraft::withoutPassword);
-            become(name, name.equals(DEFAULT) ? guarded(draft.user()) : draft.user());
+            into.put(name, draft.user());
         } catch (AclException e) {
             throw new ConfigException(
                     "user '" + UserDraft.text(line.name()) + "' in " + line.where() + ": " + e.reason());
@@ -216,8 +259,8 @@ public final class Users implements AutoCloseable {
     }
 
     /** Adds the {@code requirepass} password to a definition of {@code default} that has none. */
-    private User guarded(User user) {
-        String password = configuration.text(Directives.REQUIREPASS);
+    private User guarded(User user, Configuration source) {
+        String password = source.text(Directives.REQUIREPASS);
         if (password.isEmpty() || !user.isOpen()) {
             return user;
         }
@@ -283,19 +326,23 @@ public final class Users implements AutoCloseable {
      */
     public synchronized void define(String name, @Nullable String rules) {
         if (rules != null) {
-            UserDraft draft = UserDraft.of(known(), false);
-            // Each selector stays one rule, because a pattern inside it may end with a parenthesis.
-            List<String> parts = List.of(rules.split(" (?=\\()", -1));
-            List<String> words = new ArrayList<>(List.of(parts.get(0).split(" ", -1)));
-            words.addAll(parts.subList(1, parts.size()));
-            draft.apply(words, "Error in rule", UserDraft::withoutPassword);
-            become(UserDraft.name(name.getBytes(StandardCharsets.UTF_8)), draft.user());
+            become(UserDraft.name(name.getBytes(StandardCharsets.UTF_8)), parse(rules));
             forgetPassword();
         } else if (name.equals(DEFAULT)) {
             throw new AclException("The 'default' user cannot be removed");
         } else {
             delete(name);
         }
+    }
+
+    private User parse(String rules) {
+        UserDraft draft = UserDraft.of(known(), false);
+        // Each selector stays one rule, because a pattern inside it may end with a parenthesis.
+        List<String> parts = List.of(rules.split(" (?=\\()", -1));
+        List<String> words = new ArrayList<>(List.of(parts.get(0).split(" ", -1)));
+        words.addAll(parts.subList(1, parts.size()));
+        draft.apply(words, "Error in rule", UserDraft::withoutPassword);
+        return draft.user();
     }
 
     /** Deletes a user; returns false if it does not exist. */
@@ -334,7 +381,7 @@ public final class Users implements AutoCloseable {
                 .filter(name -> !next.containsKey(name) && !name.equals(DEFAULT))
                 .toList()
                 .forEach(this::delete);
-        become(DEFAULT, guarded(next.getOrDefault(DEFAULT, everything(known()))));
+        become(DEFAULT, guarded(next.getOrDefault(DEFAULT, everything(known())), configuration));
         next.forEach((name, user) -> {
             if (!name.equals(DEFAULT)) {
                 become(name, user);
@@ -348,10 +395,25 @@ public final class Users implements AutoCloseable {
      * @throws AclException if the write fails
      */
     public void save() {
+        write(accounts.values());
+    }
+
+    /**
+     * Writes other users than the current ones to the ACL file.
+     *
+     * @param rules the result of {@link User#toString} by name
+     * @throws AclException if a rule is invalid or the write fails
+     */
+    public void save(Map<String, String> rules) {
+        List<Account> saved = new ArrayList<>();
+        new TreeMap<>(rules).forEach((name, text) -> saved.add(new Account(name, parse(text))));
+        write(saved);
+    }
+
+    private void write(Collection<Account> saved) {
         synchronized (saving) { // not the lock that event loops take to change a user: the disk may be slow
             try {
-                AclFile.write(
-                        file(), accounts.values().stream().map(Users::savedLine).toList());
+                AclFile.write(file(), saved.stream().map(Users::savedLine).toList());
             } catch (IOException e) {
                 throw new AclException("There was an error trying to save the ACLs: " + ConfigText.reason(e));
             }

@@ -29,6 +29,11 @@ public record Setting(Kind kind, String name) implements Comparable<Setting> {
         return new Setting(Kind.USER, name);
     }
 
+    /** Whether this names a user. */
+    public boolean isUser() {
+        return kind == Kind.USER;
+    }
+
     @Override
     public int compareTo(Setting other) {
         return kind == other.kind ? name.compareTo(other.name) : kind.compareTo(other.kind);

@@ -23,13 +23,13 @@ public interface SettingChanges {
         work.run();
     }
 
-    /** Runs ACL LOAD. */
+    /** Runs ACL LOAD. {@code work} replaces all users with those of the file; an implementation may merge them instead. */
     default void loadUsers(Session client, Runnable work) {
         work.run();
     }
 
-    /** Runs CONFIG REWRITE or ACL SAVE, which writes the settings of the given kinds to this node's files. */
-    default void save(List<Setting.Kind> kinds, Runnable work) {
+    /** Runs CONFIG REWRITE or ACL SAVE, which writes this node's files. */
+    default void save(Session client, boolean savesUsers, Runnable work) {
         work.run();
     }
 }

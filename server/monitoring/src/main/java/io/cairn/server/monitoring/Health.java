@@ -520,7 +520,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                         case "cannot_store" ->
                             "Make the data directory writable; the server log has the error. The node retries by itself.";
                         case "too_large" ->
-                            "Save the users on all nodes, run GROUP RESET-SETTINGS for them, and repeat the change.";
+                            "Delete users until the shared settings fit into 2 MB, and run ACL SAVE if there is an aclfile.";
                         default ->
                             "Bring the other members back, which then receive the change. Repeat it if another node becomes the primary first.";
                     });
@@ -531,6 +531,14 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "Changes of directives and users do not reach " + snapshot.text("group_not_sharing")
                             + ", so a failover can undo them.",
                     "Upgrade those nodes if necessary, and restart them with group-share-settings yes.");
+        }
+        if (snapshot.has("group_settings_conflict")) {
+            warning(
+                    found,
+                    "settings_conflict",
+                    "An edit of " + snapshot.text("group_settings_conflict")
+                            + " in this node's files is not in effect, because it would undo a shared change.",
+                    "If you need the edit, make it with ACL SETUSER, ACL DELUSER or CONFIG SET on the primary. Then run ACL SAVE or CONFIG REWRITE on this node, or correct its files and run GROUP SOURCES.");
         }
         if (snapshot.has("group_settings_rejected")) {
             warning(

@@ -3,6 +3,7 @@ package io.cairn.server.preflight;
 import io.cairn.server.Main;
 import io.cairn.server.StartupRules;
 import io.cairn.server.acl.Users;
+import io.cairn.server.cluster.settings.SettingSources;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
@@ -11,12 +12,16 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.config.RedisDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.preflight.Finding.Severity;
+import io.cairn.server.settings.Setting;
 import io.cairn.server.tls.TlsCheck;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -63,6 +68,7 @@ final class ConfigCheck {
         check.run(new StartupRules.Rule(true, check::tls, TlsDirectives.all()));
         check.commandNames();
         check.ignored();
+        check.sharedSettings();
         return check.findings.stream()
                 .sorted(Comparator.comparing(Finding::severity)
                         .thenComparing(finding -> Objects.requireNonNullElse(finding.file(), ""))
@@ -171,6 +177,32 @@ final class ConfigCheck {
                 inFile.matches()
                         ? new Finding(Severity.ERROR, file, Integer.valueOf(inFile.group(1)), inFile.group(2))
                         : Finding.at(Severity.ERROR, origins.get(Directives.ACLFILE), error));
+    }
+
+    /** Names the values that the stored settings of a group override. It applies them, so it must be the last check. */
+    private void sharedSettings() throws IOException {
+        if (findings.stream().anyMatch(finding -> finding.severity() == Severity.ERROR)
+                || !Files.exists(Path.of(configuration.text(Directives.DIR), GroupDirectives.SETTINGS_FILE))) {
+            return;
+        }
+        CommandTable table = renamed(StartupRules.commands());
+        run(new StartupRules.Rule(
+                true,
+                () -> StartupRules.settingSources(configuration, table).stream()
+                        .filter(SettingSources.Source::overridesFiles)
+                        .forEach(this::overridden),
+                List.of(Directives.DIR)));
+    }
+
+    private void overridden(SettingSources.Source source) {
+        Setting setting = source.setting();
+        add(
+                source.isConflict() ? Severity.WARNING : Severity.NOTE,
+                setting.isUser()
+                        ? last(line -> line.is("user") && line.words().get(1).equals(setting.name()))
+                        : origins.get(configuration.find(setting.name())),
+                setting + " comes from " + GroupDirectives.SETTINGS_FILE
+                        + " in the data directory; the state of the files is " + source.fileState());
     }
 
     private void ignored() {

@@ -34,7 +34,8 @@ public final class ConfigCommand {
             name = "check",
             description = {
                 "Lists what a start would refuse or ignore, with file and line.",
-                "It also checks included files, TLS files, the ACL file, directories and the memory budget. It neither"
+                "It also checks included files, TLS files, the ACL file, directories and the memory budget, and names"
+                        + " the values that the shared settings of a group override. It neither"
                         + " opens the data nor binds a port, so the server may be running. Run it on the server's"
                         + " machine, as its user and in its working directory."
             },

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
  *   17  4 digest of the directives
  *   21  4 digest of their changes at runtime
  *   25  1 1: the node shares settings
+ *   26  1 1: it reads format 2 of the shared settings
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -43,7 +44,7 @@ public record MemberNote(
             new Standing(0, false),
             PromotionReason.UNKNOWN,
             ReadState.NOT_SERVING,
-            new SettingsNote(0, 0, false));
+            new SettingsNote(0, 0, false, false));
 
     static MemberNote read(ByteBuffer message) {
         ByteBuffer in = message.slice(AT, Layout.RESERVED_BYTES);
@@ -53,7 +54,7 @@ public record MemberNote(
                 new Standing(in.getInt(), in.get() != 0),
                 PromotionReason.of(in.get()),
                 ReadState.of(in.get()),
-                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0));
+                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0, in.get() != 0));
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
@@ -67,7 +68,8 @@ public record MemberNote(
                 .put(readState.wireValue)
                 .putInt(settings.digest())
                 .putInt(settings.changesDigest())
-                .put((byte) (settings.isSharing() ? 1 : 0));
+                .put((byte) (settings.isSharing() ? 1 : 0))
+                .put((byte) (settings.readsFormat2() ? 1 : 0));
         return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

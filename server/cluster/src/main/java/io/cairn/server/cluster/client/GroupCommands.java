@@ -8,7 +8,7 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.settings.SettingsCommands;
-import io.cairn.server.cluster.settings.SettingsReplication;
+import io.cairn.server.cluster.settings.SettingsOwner;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -37,7 +37,7 @@ public final class GroupCommands {
 
     /** @param control null unless the server is a node of a group */
     public GroupCommands(
-            @Nullable ClusterControl control, Configuration configuration, @Nullable SettingsReplication sharing) {
+            @Nullable ClusterControl control, Configuration configuration, @Nullable SettingsOwner sharing) {
         this.control = control;
         this.configuration = configuration;
         this.settings = new SettingsCommands(configuration, sharing);
@@ -62,6 +62,7 @@ public final class GroupCommands {
                 .sub(ClusterCommands.change("failover", -2, call -> ClusterCommands.failover(call, control())))
                 .sub(ClusterCommands.change("writes-after", 3, this::writesAfter))
                 .sub(read("settings", call -> settings.list()).flags(Flag.ADMIN, Flag.NOSCRIPT))
+                .sub(read("sources", call -> settings.sources()).flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.OFF_LOOP))
                 .sub(ClusterCommands.change("reset-settings", -3, settings::reset)
                         .flags(Flag.NOSCRIPT))
                 .sub(Help.of(
@@ -84,9 +85,11 @@ public final class GroupCommands {
                         "REPLICATE <node-id>",
                         "    Make this node a replica of the group's primary.",
                         "RESET-SETTINGS ALL | DIRECTIVE <name> | USER <name>",
-                        "    Return shared settings to the values in each member's configuration.",
+                        "    Return directives to each member's configuration, and users to that of the primary.",
                         "SETTINGS",
                         "    List the directives and users whose changes the group shares.",
+                        "SOURCES",
+                        "    Show where this node's users and shareable directives come from.",
                         "WRITES-AFTER <offset>",
                         "    Return 1 if this node may have writes after a replication offset, otherwise 0."))
                 .build();

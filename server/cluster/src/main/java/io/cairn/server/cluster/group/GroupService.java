@@ -97,13 +97,9 @@ public final class GroupService implements PrimaryRoute {
         this.sessions = sessions;
         usersDigest = new UsersDigest(users);
         reads = new ReplicaReads(configuration, engine, replication);
-        sharing = shared == null
+        sharing = shared == null || shared.isDetached()
                 ? null
-                : new SettingsReplication(
-                        shared,
-                        engine,
-                        replication,
-                        id -> cluster.control().topology().node(id) != null);
+                : new SettingsReplication(shared, engine, replication, new BusMembers(cluster));
         comparison = new SettingsComparison(configuration, sharing, engine.clock()::monotonicMillis);
         relays = new Relays(
                 this,
@@ -250,6 +246,9 @@ public final class GroupService implements PrimaryRoute {
                     session.wire().retire();
                 }
             }
+        }
+        if (sharing != null) {
+            sharing.primaryChanged();
         }
         relays.routeChanged();
         discovery.routeChanged();

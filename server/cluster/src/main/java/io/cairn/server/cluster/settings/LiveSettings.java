@@ -8,7 +8,6 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.settings.Setting;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -18,7 +17,6 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,17 +41,19 @@ final class LiveSettings {
 
     void users(Users loaded) {
         users = loaded;
+        // A shared password has no plaintext that CONFIG REWRITE could save, and files without any would open the node.
+        configuration.keepPasswordLineIf(
+                () -> loaded.haveFile() && !loaded.first().isOpen());
     }
 
-    private Users users() {
+    Users users() {
         return Objects.requireNonNull(users, "the users are loaded before the server listens");
     }
 
     /** The replication user is not shareable, because a member that has missed its change could not log in again. */
     boolean isShareable(Setting setting) {
         if (setting.kind() == Setting.Kind.USER) {
-            String replicationUser = configuration.text(Directives.MASTERUSER);
-            return !setting.name().equals(replicationUser.isEmpty() ? Users.DEFAULT : replicationUser);
+            return !setting.equals(replicationUser());
         }
         Directive directive = configuration.find(setting.name());
         // With another node's maxmemory, the policy could evict keys that neither node's own settings would.
@@ -62,17 +62,18 @@ final class LiveSettings {
         return directive != null && directive.shared() && !needsMaxmemory;
     }
 
-    /** The settings on the command line and in included files, which may override what CONFIG REWRITE saves. */
-    Set<Setting> outsideMainFile() {
-        String file = String.valueOf(configuration.file());
-        Stream<Setting> directives = configuration.names().stream()
-                .filter(name -> !Set.of(file).containsAll(configuration.sources(name)))
-                .map(Setting::directive);
-        Stream<Setting> defined = configuration.userLines().stream()
-                .filter(line -> !line.source().equals(file))
-                .map(line -> new String(line.name().getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8))
-                .map(Setting::user);
-        return Stream.concat(directives, defined).collect(Collectors.toSet());
+    Setting replicationUser() {
+        String name = configuration.text(Directives.MASTERUSER);
+        return Setting.user(name.isEmpty() ? Users.DEFAULT : name);
+    }
+
+    /** All users, or none until they are loaded. */
+    List<Setting> userNames() {
+        return users == null
+                ? List.of()
+                : users().all().stream()
+                        .map(account -> Setting.user(account.name()))
+                        .toList();
     }
 
     @Nullable
@@ -87,15 +88,19 @@ final class LiveSettings {
 
     /** The values of all users, or of all shareable directives. */
     Map<Setting, String> values(Setting.Kind kind) {
-        Map<Setting, String> values = new HashMap<>();
-        if (kind == Setting.Kind.USER) {
-            users().all().forEach(account -> values.put(Setting.user(account.name()), String.valueOf(account.user())));
-        } else {
-            Directives.ALL.stream()
-                    .filter(Directive::shared)
-                    .forEach(each -> values.put(Setting.directive(each.name()), configuration.text(each)));
+        if (kind == Setting.Kind.DIRECTIVE) {
+            return directivesOf(configuration);
         }
+        Map<Setting, String> values = new HashMap<>();
+        users().all().forEach(account -> values.put(Setting.user(account.name()), String.valueOf(account.user())));
         return values;
+    }
+
+    /** The values of all shareable directives in a configuration. */
+    static Map<Setting, String> directivesOf(Configuration source) {
+        return Directives.ALL.stream()
+                .filter(Directive::shared)
+                .collect(Collectors.toMap(each -> Setting.directive(each.name()), source::text));
     }
 
     /** Applies as many values as this node accepts, and records the others in {@link #rejected}. */
@@ -139,12 +144,9 @@ final class LiveSettings {
         return new Configuration.Change(directive.name(), value);
     }
 
-    /** A user that has become the replication user since it was shared is still created, but never changed. */
     private void setUser(Setting user, @Nullable String rules) {
         try {
-            if (isShareable(user) || value(user) == null) {
-                users().define(user.name(), rules);
-            }
+            users().define(user.name(), rules);
         } catch (AclException e) {
             reject(user, e);
         }

@@ -9,21 +9,34 @@ import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The handlers of GROUP SETTINGS and GROUP RESET-SETTINGS.
+ * The handlers of GROUP SETTINGS, GROUP SOURCES and GROUP RESET-SETTINGS.
  *
  * <p><i>Thread-safe.</i>
  *
- * @param sharing null without {@code group-share-settings}
+ * @param sharing null if the node has no shared settings
  */
 public record SettingsCommands(
-        Configuration configuration, @Nullable SettingsReplication sharing) {
+        Configuration configuration, @Nullable SettingsOwner sharing) {
     /** Lists the kind, name and value of each shared setting. The rules of users are left to ACL LIST. */
     public Reply list() {
-        return Reply.array(enabled().settings.document().entries().entrySet().stream()
-                .map(entry -> describe(entry.getKey(), entry.getValue().value()))
+        SharedSettings settings = enabled().settings();
+        return Reply.array(new SettingSources(settings)
+                .changed().stream()
+                        .map(setting -> describe(
+                                setting, settings.document().entry(setting).value()))
+                        .toList());
+    }
+
+    /** Lists the kind and name of each user and shareable directive, the source of its value, and the state of the files. */
+    public Reply sources() {
+        return Reply.array(enabled().sources().stream()
+                .map(each ->
+                        Stream.of(each.setting().kind().code(), each.setting().name(), each.source(), each.fileState()))
+                .map(fields -> Reply.array(fields.map(Reply::bulk).toList()))
                 .toList());
     }
 
@@ -34,7 +47,7 @@ public record SettingsCommands(
 
     /** Stops sharing one setting or all, and returns their number. */
     public Reply reset(Call call) {
-        SettingsReplication shared = enabled();
+        SettingsOwner shared = enabled();
         Predicate<Setting> selected = selection(call);
         Session session = Session.of(call);
         session.changesUsers(true);
@@ -59,7 +72,7 @@ public record SettingsCommands(
         throw CommandException.syntax();
     }
 
-    private SettingsReplication enabled() {
+    private SettingsOwner enabled() {
         if (sharing == null) {
             throw new CommandException("ERR This instance has group-share-settings disabled");
         }

@@ -28,8 +28,6 @@ public final class SettingsComparison {
     /** After a change on this node, the other members have this long to make the same change and to announce it. */
     static final long SETTLE_MILLIS = 5_000;
 
-    private static final int MAX_NAMED = 10;
-
     /** The shareable directives, and those that are never shared but change how a primary treats its clients. */
     private static final List<Directive> COMPARED = Stream.concat(
                     Directives.ALL.stream().filter(Directive::shared),
@@ -90,10 +88,10 @@ public final class SettingsComparison {
             if (!value.equals(initial.get(i))) {
                 add(changes, directive, value);
             } else if (entry != null && sharing != null) { // an edited file is not a change at runtime
-                add(changes, directive, sharing.settings.edited().contains(setting) ? entry.value() : value);
+                add(changes, directive, sharing.settings.edited.contains(setting) ? entry.value() : value);
             }
         }
-        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), sharing != null);
+        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), sharing != null, true);
     }
 
     private static void add(CRC32C digest, Directive directive, @Nullable String value) {
@@ -118,21 +116,22 @@ public final class SettingsComparison {
         if (sharing == null) {
             return;
         }
-        fields.add("group_shared_settings", document.entries().size());
+        int changes = new SettingSources(sharing.settings).changed().size();
+        fields.add("group_shared_settings", changes);
+        fields.add("group_settings_format", document.isComplete() ? 2 : 1);
         addIfAny(fields, "group_settings_local", sharing.obstacle());
-        if (!document.entries().isEmpty()) {
+        if (changes > 0) {
             addIfAny(
                     fields,
                     "group_not_sharing",
                     select(others, other -> !other.settings().isSharing()));
         }
-        addIfAny(
-                fields,
-                "group_settings_rejected",
-                sharing.settings.live.rejected.stream()
-                        .limit(MAX_NAMED)
-                        .map(setting -> setting.name().replaceAll("[^\\w.@-]", "?"))
-                        .collect(Collectors.joining(" ")));
+        addIfAny(fields, "group_settings_rejected", SettingSources.names(sharing.settings.live.rejected));
+        addConflicts(fields, sharing.settings);
+    }
+
+    static void addConflicts(InfoSection.Fields fields, SharedSettings settings) {
+        addIfAny(fields, "group_settings_conflict", SettingSources.names(settings.baselines.conflicts()));
     }
 
     /** A node that is still loading has no digest of its users, and has reported nothing else either. */

@@ -1,119 +1,130 @@
 package io.cairn.server.cluster.settings;
 
+import io.cairn.server.acl.Users;
 import io.cairn.server.settings.Setting;
-import java.net.URLDecoder;
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.zip.CRC32C;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings that were changed at runtime on the primaries of a group, as the members exchange them.
+ * The users of a group, and the directives that were changed at runtime on its primaries. {@link SettingsText} has its
+ * formats.
  *
- * <pre>
- *   document := 'cairn-settings 1' LF ( kind ' ' name ' ' revision ' ' value LF )* checksum LF
- *   kind     := 'directive' | 'user'
- *   value    := '=' text | '-'          '-' is a deleted user; name and text are URL-encoded
- *   checksum := the CRC-32C of the preceding lines, in hexadecimal
- * </pre>
+ * <p>A <i>complete</i> document lists all users, so a deleted one needs no entry. A group starts with a partial one, which
+ * has only the changes and which release 1.3 can read.
  *
  * <p><i>Immutable.</i>
+ *
+ * @param localUsers the replication users, which a complete document omits without deleting them
  */
-record SettingsDocument(Map<Setting, Entry> entries) {
+record SettingsDocument(Revisions revisions, boolean isComplete, Set<Setting> localUsers, Map<Setting, Entry> entries) {
     /**
-     * @param revision rises with each change, so that repeating a change overrides the local changes of replicas
-     * @param value the directive's value or the user's rules, or null if the user was deleted
+     * @param latest rises by one with each change
+     * @param files the last revision at which the primary saved its users, or took some from its files
+     * @param aclSave the last revision at which it saved them
      */
-    record Entry(long revision, @Nullable String value) {}
+    record Revisions(long latest, long files, long aclSave) {}
 
-    static final SettingsDocument EMPTY = new SettingsDocument(Map.of());
-    static final String FORMAT = "cairn-settings ";
-    static final String HEADER = FORMAT + "1";
+    /**
+     * @param revision that of its last change, so that repeating a change overrides the local changes of replicas; 0 for a
+     *     user that is as it was configured
+     * @param value the directive's value or the user's rules, or null if the user was deleted
+     * @param saved what the ACL file of a single server would have. Without an ACL file it equals the value
+     */
+    record Entry(
+            long revision, @Nullable String value, @Nullable String saved) {
+        boolean isEmpty() {
+            return value == null && saved == null;
+        }
+    }
+
+    static final SettingsDocument EMPTY = new SettingsDocument(new Revisions(0, 0, 0), false, Set.of(), Map.of());
+    static final Setting DEFAULT_USER = Setting.user(Users.DEFAULT);
+
+    /** The deletion of an unknown user is kept for this many revisions, because a replica may have that user locally. */
+    static final int DELETION_REVISIONS = 100;
+
+    private static final Entry ABSENT = new Entry(0, null, null);
 
     SettingsDocument {
+        localUsers = Collections.unmodifiableSet(new TreeSet<>(localUsers));
         entries = Collections.unmodifiableMap(new TreeMap<>(entries));
     }
 
-    SettingsDocument with(Collection<Setting> settings, Function<Setting, @Nullable String> values) {
-        long revision =
-                1 + entries.values().stream().mapToLong(Entry::revision).max().orElse(0);
-        Map<Setting, Entry> next = new TreeMap<>(entries);
-        settings.forEach(setting -> next.put(setting, new Entry(revision, values.apply(setting))));
-        return new SettingsDocument(next);
+    /** Whether this document decides on a setting, which it may do by omitting a user. */
+    boolean covers(Setting setting) {
+        return entries.containsKey(setting)
+                || (isComplete && setting.isUser() && !localUsers.contains(setting) && !setting.equals(DEFAULT_USER));
     }
 
+    /** The entry of a setting, or an empty one. */
+    Entry entry(Setting setting) {
+        return entries.getOrDefault(setting, ABSENT);
+    }
+
+    long nextRevision() {
+        return revisions.latest() + 1;
+    }
+
+    /** The next revision, with these entries. */
+    SettingsDocument with(Map<Setting, Entry> changes) {
+        Map<Setting, Entry> next = new TreeMap<>(entries);
+        next.putAll(changes);
+        if (isComplete) {
+            next.entrySet()
+                    .removeIf(each -> each.getValue().isEmpty()
+                            && (!entry(each.getKey()).isEmpty()
+                                    || each.getValue().revision() <= Math.max(0, nextRevision() - DELETION_REVISIONS)));
+        }
+        Set<Setting> local = new TreeSet<>(localUsers);
+        local.removeAll(changes.keySet());
+        return new SettingsDocument(
+                new Revisions(nextRevision(), revisions.files(), revisions.aclSave()), isComplete, local, next);
+    }
+
+    /** This revision, without some entries. */
     SettingsDocument without(Collection<Setting> settings) {
         Map<Setting, Entry> next = new TreeMap<>(entries);
         settings.forEach(next::remove);
-        return new SettingsDocument(next);
+        return new SettingsDocument(revisions, isComplete, localUsers, next);
     }
 
-    String encode() {
-        return encode(setting -> "");
+    /** This revision, as one that has come from the primary's files. */
+    SettingsDocument fromFiles() {
+        long latest = revisions.latest();
+        return new SettingsDocument(
+                new Revisions(latest, latest, revisions.aclSave()), isComplete, localUsers, entries);
     }
 
-    /** Encodes the document with further fields at the end of each line. */
-    String encode(Function<Setting, String> suffix) {
-        StringBuilder text = new StringBuilder(HEADER).append('\n');
-        entries.forEach((setting, entry) -> text.append(String.join(
-                        " ",
-                        setting.kind().code(),
-                        URLEncoder.encode(setting.name(), StandardCharsets.UTF_8),
-                        Long.toString(entry.revision()),
-                        encodeValue(entry.value())))
-                .append(suffix.apply(setting))
-                .append('\n'));
-        return withChecksum(text.toString());
+    /** The next revision, in which all users are saved. */
+    SettingsDocument saved() {
+        Map<Setting, Entry> saved = new TreeMap<>(entries);
+        saved.replaceAll((setting, entry) -> new Entry(entry.revision(), entry.value(), entry.value()));
+        long next = nextRevision();
+        return new SettingsDocument(
+                new Revisions(next, next, next),
+                isComplete,
+                localUsers,
+                with(saved).entries());
     }
 
-    /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
-    static SettingsDocument parse(String text) {
-        return parse(text, new TreeMap<>());
-    }
-
-    /** Also collects the further fields of each line. */
-    static SettingsDocument parse(String text, Map<Setting, List<String>> suffixes) {
-        String body = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
-        require(withChecksum(body).equals(text), "checksum mismatch");
-        require(body.startsWith(HEADER + "\n"), "unknown format");
-        Map<Setting, Entry> entries = new TreeMap<>();
-        body.lines().skip(1).forEach(line -> {
-            List<String> fields = List.of(line.split(" ", -1));
-            require(fields.size() >= 4, "too few fields");
-            Setting setting = new Setting(
-                    Setting.Kind.valueOf(fields.get(0).toUpperCase(Locale.ROOT)),
-                    URLDecoder.decode(fields.get(1), StandardCharsets.UTF_8));
-            entries.put(setting, new Entry(Long.parseLong(fields.get(2)), parseValue(fields.get(3))));
-            suffixes.put(setting, fields.subList(4, fields.size()));
-        });
-        return new SettingsDocument(entries);
-    }
-
-    static String encodeValue(@Nullable String value) {
-        return value == null ? "-" : "=" + URLEncoder.encode(value, StandardCharsets.UTF_8);
-    }
-
-    static @Nullable String parseValue(String field) {
-        require(field.equals("-") || field.startsWith("="), "invalid value");
-        return field.equals("-") ? null : URLDecoder.decode(field.substring(1), StandardCharsets.UTF_8);
-    }
-
-    static String withChecksum(String body) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(body.getBytes(StandardCharsets.ISO_8859_1));
-        return body + Long.toHexString(checksum.getValue()) + "\n";
-    }
-
-    static void require(boolean holds, String otherwise) {
-        if (!holds) {
-            throw new IllegalArgumentException(otherwise);
+    /** The next revision, which also has those of the primary's users that this one does not cover. */
+    SettingsDocument completed(Map<Setting, String> users, Setting replicationUser) {
+        Set<Setting> local = new TreeSet<>(localUsers);
+        if (entry(replicationUser).isEmpty()) {
+            local.add(replicationUser);
         }
+        Map<Setting, Entry> all = new TreeMap<>(entries);
+        all.values().removeIf(Entry::isEmpty);
+        users.forEach((user, rules) -> {
+            if (!covers(user) && !local.contains(user)) {
+                all.put(user, new Entry(0, rules, rules));
+            }
+        });
+        return new SettingsDocument(revisions, true, local, all).with(Map.of());
     }
 }

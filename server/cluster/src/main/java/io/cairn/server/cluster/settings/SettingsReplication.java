@@ -7,14 +7,10 @@ import io.cairn.replication.Replication;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
-import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
-import io.cairn.server.settings.SettingChanges;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -22,7 +18,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class SettingsReplication implements SettingChanges, SharedDocument {
+public final class SettingsReplication implements SettingsOwner, SharedDocument {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsReplication.class);
     private static final long RETRY_MILLIS = 500;
 
@@ -47,21 +42,26 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
     private final Engine engine;
     private final Replication replication;
     private final CommittedOffset committed;
-    private final Predicate<String> isMember;
+    private final SharingMembers members;
+    private final boolean isNewMember;
+    private final SettingsEditor editor;
     private final PeriodicTask retries;
     private final Set<Setting> deferred = new ConcurrentSkipListSet<>(); // changed while this node is a candidate
-    private final Set<Setting> oversized = new ConcurrentSkipListSet<>();
+    private volatile boolean isTooLarge; // whether the changes that have had to wait do not fit
+    private long oversizedRevision = -1; // at which the users did not fit into a complete document
     private volatile long unconfirmedOffset; // whose commit confirms the last change, or 0
     private volatile boolean cannotStore;
 
-    /** Registers with replication, which must not have started. {@code isMember} tests the ID of a node. */
+    /** Registers with replication, which must not have started. */
     public SettingsReplication(
-            SharedSettings settings, Engine engine, Replication replication, Predicate<String> isMember) {
+            SharedSettings settings, Engine engine, Replication replication, SharingMembers members) {
         this.settings = settings;
         this.engine = engine;
         this.replication = replication;
         this.committed = engine.context().committed();
-        this.isMember = isMember;
+        this.members = members;
+        isNewMember = !members.hasJoined();
+        editor = new SettingsEditor(settings);
         retries = engine.context().scheduler().task("group-settings", RETRY_MILLIS, this::retry);
         replication.feeds().messages().share(this);
         engine.janitor().scrubber().include(SettingsFile.NAME, this::scrub);
@@ -70,6 +70,11 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
     /** Starts to share the changes that have had to wait. */
     public void start() {
         retries.start();
+    }
+
+    /** Makes a new primary share its edits without delay. It does not block. */
+    public void primaryChanged() {
+        retries.wake();
     }
 
     /** Stops the background work. */
@@ -81,63 +86,70 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
     // ---- commands
 
     @Override
-    public boolean waitsForDisk() {
-        return true;
+    public SharedSettings settings() {
+        return settings;
     }
 
     @Override
     public void change(Session client, List<Setting> named, Runnable work) {
-        List<Setting> changed = new ArrayList<>(named);
-        Setting defaultUser = Setting.user(Users.DEFAULT);
-        if (named.contains(Setting.directive(Directives.REQUIREPASS.name()))
-                && settings.document().entries().containsKey(defaultUser)) {
-            changed.add(defaultUser); // otherwise its shared definition would bring the former password back
-        }
-        if (changed.stream().noneMatch(settings.live::isShareable)) {
+        List<Setting> affected = editor.affectedBy(named);
+        if (affected.isEmpty()) {
             work.run(); // without the monitor, so that a hung disk does not block min-replicas-to-ack
             return;
         }
-        run(client, () -> {
-            work.run();
-            changed.forEach(settings.live.rejected::remove);
-            return changed;
+        run(client, isPrimary -> {
+            editor.change(affected, work, isPrimary);
+            return affected;
         });
     }
 
     @Override
     public void loadUsers(Session client, Runnable work) {
-        run(client, () -> settings.loadUsers(work));
+        run(client, editor::loadUsers);
+    }
+
+    /** Only ACL SAVE waits for the other members, because they do not repeat a CONFIG REWRITE. */
+    @Override
+    public synchronized void save(Session client, boolean savesUsers, Runnable work) {
+        if (savesUsers && settings.live.users().haveFile()) {
+            run(client, isPrimary -> {
+                editor.save(work, isPrimary);
+                return List.of();
+            });
+        } else {
+            editor.save(work, savesUsers && leadingEpoch() != null);
+            store();
+        }
     }
 
     @Override
-    public synchronized void save(List<Setting.Kind> kinds, Runnable work) {
-        work.run();
-        kinds.forEach(settings::matchFiles);
-        store();
-    }
-
-    /** Stops sharing settings, which return to their configured values on all members. Returns their number. */
-    synchronized int reset(Session client, Predicate<Setting> selected) {
+    public synchronized int reset(Session client, Predicate<Setting> selected) {
         Epoch epoch = leadingEpoch();
         if (epoch == null) {
             throw new CommandException("ERR Only the primary of the group can reset shared settings");
         }
-        List<Setting> removed =
-                settings.document().entries().keySet().stream().filter(selected).toList();
-        if (!removed.isEmpty()) {
-            settings.adopt(settings.document().without(removed), Set.of());
-            LOG.info("shared settings were reset count={}", removed.size());
-        }
+        int count = editor.reset(selected);
         replicate(client, epoch);
-        return removed.size();
+        return count;
     }
 
-    private synchronized void run(Session client, Supplier<Collection<Setting>> work) {
+    @Override
+    public synchronized List<SettingSources.Source> sources() {
+        settings.readFiles();
+        return new SettingSources(settings).all();
+    }
+
+    /** A command, which returns the settings that it has changed. */
+    private interface Work {
+        Collection<Setting> run(boolean isPrimary);
+    }
+
+    private synchronized void run(Session client, Work work) {
+        retry(); // so that the command follows the changes that have had to wait
         Epoch epoch = leadingEpoch();
         boolean isRetired = client.isClosing();
-        Collection<Setting> changed = work.get();
+        Collection<Setting> changed = work.run(epoch != null);
         if (epoch != null) {
-            share(changed);
             replicate(client, epoch);
             return;
         }
@@ -147,17 +159,6 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
             client.wire().kill(); // it has sent the command to a primary, so a reply would promise too much
         }
         store();
-    }
-
-    private void share(Collection<Setting> changed) {
-        List<Setting> shareable =
-                changed.stream().filter(settings.live::isShareable).toList();
-        if (shareable.isEmpty() || settings.share(shareable)) {
-            shareable.forEach(oversized::remove);
-        } else {
-            LOG.warn("a change stays local because the shared settings are too large max_bytes={}", MAX_LENGTH);
-            oversized.addAll(shareable);
-        }
     }
 
     private void replicate(Session client, Epoch epoch) {
@@ -180,27 +181,58 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
             unconfirmedOffset = 0;
         }
         forgetIfReplica();
-        Set<Setting> waiting = new TreeSet<>(deferred);
-        waiting.addAll(settings.edited());
-        waiting.removeIf(setting -> !settings.live.isShareable(setting));
+        boolean isPrimary = leadingEpoch() != null;
         // Without a quorum this may be a former primary, whose document its successor is about to replace.
-        boolean leads = leadingEpoch() != null && canCommit();
-        boolean hasNews = leads && (cannotStore || !waiting.isEmpty());
-        if (leads) {
-            share(waiting);
-            deferred.clear();
+        boolean leads = isPrimary && canCommit();
+        long revision = settings.document().nextRevision();
+        if (leads || (isPrimary && isNewMember)) {
+            completeIfDue();
         }
+        if (leads) {
+            shareWaiting();
+        }
+        boolean hasNews = leads && (cannotStore || settings.document().nextRevision() != revision);
         if (store() && hasNews) {
             unconfirmedOffset = replication.replicateDocument();
         }
         return false;
     }
 
+    private void shareWaiting() {
+        Set<Setting> waiting = new TreeSet<>(deferred);
+        waiting.addAll(editor.unsharedEdits());
+        isTooLarge = !editor.share(waiting);
+        if (!isTooLarge) {
+            deferred.clear();
+        }
+    }
+
+    /** A new group takes the users of its primary. An upgraded one waits until that would change nobody's access. */
+    private void completeIfDue() {
+        long revision = settings.document().revisions().latest();
+        if (editor.isComplete() || revision == oversizedRevision || !members.hasJoined()) {
+            return;
+        }
+        if (settings.document().isComplete()
+                || (members.readCompleteDocuments() && (isNewMember || members.haveEqualUsers()))) {
+            if (editor.complete()) {
+                LOG.info("the shared settings now list all users");
+            } else {
+                if (oversizedRevision < 0) {
+                    LOG.warn(
+                            "only the changes of users are shared, because all of them exceed max_bytes={}",
+                            MAX_LENGTH);
+                }
+                oversizedRevision = revision;
+            }
+        }
+    }
+
     /** What a former primary has not shared is a local change, like any other on a replica. */
     private void forgetIfReplica() {
         if (isReplica()) {
             deferred.clear();
-            oversized.clear();
+            isTooLarge = false;
         }
     }
 
@@ -244,7 +276,7 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
         if (cannotStore) {
             return "cannot_store";
         }
-        if (!oversized.isEmpty()) {
+        if (isTooLarge) {
             return "too_large";
         }
         boolean isUnconfirmed = committed.isActive() && committed.offset() < unconfirmedOffset && !canCommit();
@@ -260,7 +292,7 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
 
     @Override
     public boolean isReadableBy(String node) {
-        return isMember.test(node);
+        return members.includes(node);
     }
 
     @Override
@@ -270,12 +302,12 @@ public final class SettingsReplication implements SettingChanges, SharedDocument
         }
         SettingsDocument next;
         try {
-            next = SettingsDocument.parse(text);
+            next = SettingsText.parse(text).document();
         } catch (IllegalArgumentException e) {
             throw new IOException("the primary has sent invalid settings: " + e.getMessage(), e);
         }
         forgetIfReplica();
-        settings.adopt(next, deferred);
+        editor.receive(next, deferred);
         if (!store() && !text.equals(settings.storedText())) {
             throw new IOException("cannot store the shared settings");
         }

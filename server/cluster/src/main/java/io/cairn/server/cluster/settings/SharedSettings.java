@@ -1,9 +1,8 @@
 package io.cairn.server.cluster.settings;
 
-import io.cairn.replication.peer.SharedDocument;
 import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.settings.SettingsDocument.Entry;
-import io.cairn.server.cluster.settings.SettingsFile.Configured;
+import io.cairn.server.cluster.settings.SettingsDocument.Revisions;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
@@ -13,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -25,195 +23,310 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the shared settings, and the rules that decide between a shared value and the node's configuration.
+ * This node's copy of the shared settings. The shared value of a setting is in effect, unless the node's files have an
+ * edit that is newer and undoes no shared change; see {@link FileBaselines}.
  *
- * <ul>
- *   <li>A new shared value takes effect at once. A setting that is no longer shared returns to its configured value.
- *   <li>At startup the shared value wins, unless the configured one has been {@linkplain #edited edited} since, or was
- *       saved on this node in place of it.
- *   <li>No file brings back a deleted user at startup.
- * </ul>
- *
- * <p>Life cycle: {@link #open} applies the directives before the engine reads them, and {@link #applyTo} the users.
+ * <p>Life cycle: {@link #open} applies the directives before the engine reads them, and {@link #applyTo} the users. Then a
+ * {@link SettingsReplication} owns it, or a {@link DetachedSettings} if sharing is off. They change it through a
+ * {@link SettingsEditor}.
  *
  * <p>Any thread may call the accessors, which never block.
  *
- * <p><i>Guarded by the monitor of {@link SettingsReplication}.</i>
+ * <p><i>Guarded by the monitor of its owner.</i>
  */
 public final class SharedSettings {
     private static final Logger LOG = LoggerFactory.getLogger(SharedSettings.class);
 
     final LiveSettings live;
+    final ConfiguredSettings files;
+    final FileBaselines baselines;
 
-    private final Path path;
-    private final Map<Setting, String> configured = new HashMap<>(); // what the node's files and arguments have now
-    private final Map<Setting, String> saved = new HashMap<>(); // the same, if nothing overrides the main file
-    private final Map<Setting, Configured> remembered = new HashMap<>(); // for each entry of the document
-    private final Set<Setting> edited = new ConcurrentSkipListSet<>();
-    private volatile SettingsDocument document = SettingsDocument.EMPTY;
-    private volatile @Nullable String storedText;
+    /** The settings whose edited value this node uses, and has yet to share as the primary. */
+    final Set<Setting> edited = new ConcurrentSkipListSet<>();
+
+    private final SettingsStore store;
+    private final boolean isDetached;
+    private volatile @Nullable SettingsDocument document;
     private boolean isDirty;
 
-    private SharedSettings(Configuration configuration, Path path) throws IOException {
-        this.live = new LiveSettings(configuration);
-        this.path = path;
-        SettingsFile file = SettingsFile.read(path);
-        if (file != null) {
-            document = file.document();
-            storedText = document.encode();
-            remembered.putAll(file.configured());
-        }
-        restore(Setting.Kind.DIRECTIVE);
+    private SharedSettings(Configuration configuration, Path path, boolean isDetached) throws IOException {
+        this.isDetached = isDetached;
+        live = new LiveSettings(configuration);
+        files = new ConfiguredSettings(configuration);
+        store = new SettingsStore(path);
+        SettingsFile file = store.stored();
+        document = file == null ? null : file.document();
+        baselines = new FileBaselines(
+                files, file == null ? Map.of() : Objects.requireNonNullElse(file.baselines(), Map.of()));
+        isDirty = file != null && !file.isFormat1(); // until something changes, release 1.3 can still open the file
+        start(Setting.Kind.DIRECTIVE);
     }
 
-    /** Reads the stored settings and applies their directives. It writes nothing. Returns null if the node shares none. */
+    /** Reads the stored settings and applies their directives. It writes nothing. Returns null if the node uses none. */
     public static @Nullable SharedSettings open(Configuration configuration) throws IOException {
         Path path = Path.of(configuration.text(Directives.DIR)).toAbsolutePath().resolve(SettingsFile.NAME);
         if (configuration.isYes(GroupDirectives.ENABLED) && configuration.isYes(GroupDirectives.SHARE_SETTINGS)) {
-            return new SharedSettings(configuration, path);
+            return new SharedSettings(configuration, path, false);
         }
-        if (Files.exists(path)) {
+        if (!Files.exists(path)) {
+            return null;
+        }
+        if (SettingsStore.hasFormat1(path)) { // release 1.3 left it behind, so it may have missed any number of changes
             LOG.warn("ignoring the shared settings and users, because group-share-settings is off file={}", path);
+            return null;
         }
-        return null;
+        return new SharedSettings(configuration, path, true);
     }
 
     /** Applies the shared users to the configured ones. Call it before clients can log in. */
     public void applyTo(Users users) {
         live.users(users);
-        restore(Setting.Kind.USER);
+        files.users(users.initial());
+        start(Setting.Kind.USER);
     }
 
-    private void restore(Setting.Kind kind) {
-        Map<Setting, String> values = live.values(kind);
-        configured.putAll(values);
-        saved.putAll(values);
-        List<Setting> shared = new ArrayList<>();
-        for (Setting setting : settingsOf(kind)) {
-            Configured before = Objects.requireNonNull(remembered.get(setting));
-            String own = configured.get(setting);
-            String value = valueOf(setting);
-            if (Objects.equals(own, value)) {
-                remember(setting, false);
-            } else if (value == null) {
-                LOG.warn("the group has deleted a user that this node's files define user={}", setting.name());
-                shared.add(setting);
-            } else if (!before.explains(own) && live.isShareable(setting)) {
+    private void start(Setting.Kind kind) {
+        SettingsFile file = store.stored();
+        List<Setting> applied = new ArrayList<>();
+        for (Setting setting :
+                known().stream().filter(each -> each.kind() == kind).toList()) {
+            if (file == null || !document().covers(setting)) {
+                baselines.accept(setting);
+                continue;
+            }
+            FileState state = isShareable(setting) ? stateAtStartup(setting, file) : FileState.STALE;
+            if (isShareable(setting)) {
+                baselines.mark(setting, state);
+            }
+            if (state == FileState.EDITED) {
                 LOG.info("the configuration was edited and overrides a shared setting setting=\"{}\"", setting);
                 edited.add(setting);
-            } else if (!before.isOwn() || !Objects.equals(own, before.saved())) {
-                shared.add(setting);
+            }
+            if (state != FileState.LOCAL) {
+                applied.add(setting);
             }
         }
-        live.apply(shared, this::valueOf);
+        apply(applied);
     }
 
-    private List<Setting> settingsOf(Setting.Kind kind) {
-        return document.entries().keySet().stream()
-                .filter(setting -> setting.kind() == kind)
-                .toList();
+    private FileState stateAtStartup(Setting setting, SettingsFile file) {
+        if (file.baselines() == null) {
+            baselines.accept(setting);
+            return firstState(setting);
+        }
+        FileState state = state(setting);
+        boolean mayBeOlder = file.isFormat1() && setting.isUser() && UserRules.isEnabled(files.value(setting));
+        return state == FileState.EDITED && mayBeOlder ? FileState.CONFLICT : state;
     }
 
-    /** The shared value, or the configured one if the setting is not shared. */
-    private @Nullable String valueOf(Setting setting) {
-        Entry entry = document.entries().get(setting);
-        return entry == null ? configured.get(setting) : entry.value();
+    /** The state of files that have never been compared with the shared value. */
+    private FileState firstState(Setting setting) {
+        Entry entry = document().entry(setting);
+        return baselines.matches(setting, entry.value()) || baselines.matches(setting, entry.saved())
+                ? FileState.STALE
+                : FileState.UNKNOWN;
     }
 
-    private void remember(Setting setting, boolean isOwn) {
-        Configured now = new Configured(configured.get(setting), saved.get(setting), isOwn);
-        isDirty |= !now.equals(remembered.put(setting, now));
+    /** A user that has become the replication user since it was shared is still created, but never changed. */
+    private void apply(Collection<Setting> settings) {
+        live.apply(
+                settings.stream()
+                        .filter(each -> !each.isUser() || isShareable(each) || live.value(each) == null)
+                        .toList(),
+                this::valueToApply);
+    }
+
+    private @Nullable String valueToApply(Setting setting) {
+        if (!document().covers(setting)) {
+            return files.value(setting);
+        }
+        String shared = document().entry(setting).value();
+        return edited.contains(setting) ? baselines.fileValue(setting, shared) : shared;
     }
 
     // ---- accessors
 
+    /** Whether sharing is off, so that these settings are left from a group or were restored from its backup. */
+    public boolean isDetached() {
+        return isDetached;
+    }
+
     /** The settings that are in effect, which may not be stored yet. */
     SettingsDocument document() {
-        return document;
+        return Objects.requireNonNullElse(document, SettingsDocument.EMPTY);
     }
 
     /** The document as of the last {@link #store}, or null if there has never been one. */
     @Nullable
     String storedText() {
-        return storedText;
+        return store.memberText();
     }
 
-    /** The settings whose edited value this node uses, and has yet to share as the primary. */
-    Set<Setting> edited() {
-        return Set.copyOf(edited);
+    /** The same for a backup, as the contents of the file that a restore creates. */
+    public @Nullable String archiveText() {
+        return store.archiveText();
+    }
+
+    /** Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. */
+    boolean isShareable(Setting setting) {
+        return live.isShareable(setting) || (isDetached && isListedUser(setting));
+    }
+
+    /** Whether a change of the setting on the primary goes into the document. */
+    boolean isRecorded(Setting setting) {
+        return live.isShareable(setting) || isListedUser(setting);
+    }
+
+    private boolean isListedUser(Setting setting) {
+        return setting.isUser() && !document().entry(setting).isEmpty();
+    }
+
+    /** Whether the document decides on a setting on this node. */
+    boolean isShared(Setting setting) {
+        return document().covers(setting) && isShareable(setting);
+    }
+
+    // ---- the files
+
+    /** The settings that the document, the files or the server have, or that the files have had. */
+    Set<Setting> known() {
+        Set<Setting> all = new TreeSet<>(document().entries().keySet());
+        all.addAll(files.values().keySet());
+        all.addAll(baselines.settings());
+        all.addAll(live.userNames());
+        return all;
+    }
+
+    /** How the files, as they were last read, relate to a shared setting. */
+    FileState state(Setting setting) {
+        return baselines.state(setting, document().entry(setting));
+    }
+
+    /** Reads the files again, and forgets the conflicts and the unshared edits of users that were reverted there. */
+    void readFiles() {
+        files.read(live.users());
+        for (Setting setting : List.copyOf(edited)) {
+            if (setting.isUser() && !baselines.isNewEdit(setting)) {
+                edited.remove(setting);
+                apply(List.of(setting));
+            }
+        }
+        for (Setting setting : baselines.conflicts()) {
+            baselines.mark(setting, isShared(setting) ? state(setting) : FileState.STALE);
+            isDirty = true;
+        }
+    }
+
+    /** Updates the baselines after the server has saved or loaded its files, which had the given values before. */
+    void matchFiles(Map<Setting, String> before) {
+        for (Setting setting : known()) {
+            String value = live.value(setting);
+            boolean isInEffect = baselines.matches(setting, value);
+            boolean isWritten = !Objects.equals(before.get(setting), files.value(setting));
+            if ((isInEffect || isWritten) && !edited.contains(setting)) {
+                baselines.accept(setting);
+                boolean overrides = isShared(setting)
+                        && !Objects.equals(value, document().entry(setting).value());
+                if (isInEffect && overrides && !live.rejected.contains(setting)) {
+                    baselines.mark(setting, FileState.LOCAL);
+                }
+            }
+        }
+        isDirty = true;
     }
 
     // ---- changes
 
-    /** Makes the live values the shared ones. Returns false if the document would become too large. */
-    boolean share(Collection<Setting> settings) {
-        SettingsDocument next = document.with(settings, live::value);
-        if (next.encode().length() > SharedDocument.MAX_LENGTH) {
-            settings.forEach(edited::remove);
+    /** Takes the document of the primary, without applying {@code kept}. Returns whether that node has saved its users since. */
+    boolean receive(SettingsDocument next, Set<Setting> kept) {
+        SettingsDocument before = document;
+        if (next.equals(before)) {
             return false;
         }
-        adopt(next, Set.of());
-        return true;
+        readFiles();
+        adopt(next, kept, before == null);
+        long aclSave = next.revisions().aclSave();
+        return before != null && aclSave != 0 && aclSave != before.revisions().aclSave();
     }
 
-    /** Replaces the document, and applies the entries that have changed, except for those in {@code kept}. */
-    void adopt(SettingsDocument next, Set<Setting> kept) {
-        Map<Setting, Entry> before = document.entries();
-        Set<Setting> changed = new TreeSet<>(before.keySet());
+    /** Replaces the document with this node's next revision. The files must just have been read. */
+    void advance(SettingsDocument next) {
+        adopt(next, Set.of(), false);
+    }
+
+    private void adopt(SettingsDocument next, Set<Setting> kept, boolean isFirst) {
+        SettingsDocument before = document();
+        Set<Setting> changed = known();
         changed.addAll(next.entries().keySet());
-        changed.removeIf(
-                setting -> Objects.equals(before.get(setting), next.entries().get(setting)));
+        changed.removeIf(setting -> !hasChanged(setting, before, next));
         document = next;
-        isDirty |= !changed.isEmpty() || storedText == null;
-        for (Setting setting : changed) {
-            edited.remove(setting);
-            remember(setting, false);
-        }
-        remembered.keySet().retainAll(next.entries().keySet());
+        isDirty = true;
+        changed.forEach(setting -> rebase(setting, before, isFirst));
         changed.removeAll(kept);
-        live.apply(changed, this::valueOf);
+        apply(changed);
     }
 
-    /** Records that the node's files have the live values of a kind, because they were just saved or loaded. */
-    void matchFiles(Setting.Kind kind) {
-        Set<Setting> overridden = live.outsideMainFile();
-        saved.keySet().removeIf(setting -> setting.kind() == kind);
-        saved.putAll(live.values(kind));
-        configured.keySet().removeIf(setting -> setting.kind() == kind && !overridden.contains(setting));
-        saved.forEach(configured::putIfAbsent);
-        for (Setting setting : settingsOf(kind)) {
-            if (!edited.contains(setting)) {
-                remember(setting, !Objects.equals(saved.get(setting), valueOf(setting)));
+    private boolean hasChanged(Setting setting, SettingsDocument before, SettingsDocument next) {
+        Entry old = before.entry(setting);
+        Entry now = next.entry(setting);
+        if (before.covers(setting) != next.covers(setting) || !Objects.equals(old.value(), now.value())) {
+            return true;
+        }
+        if (next.entries().containsKey(setting)) {
+            return old.revision() != now.revision();
+        }
+        // A user that is only in this node's files may have been created and deleted in revisions that it has missed.
+        Revisions revisions = next.revisions();
+        return next.covers(setting)
+                && revisions.latest() != before.nextRevision()
+                && revisions.files() != before.revisions().files()
+                && baselines.isNewEdit(setting);
+    }
+
+    /** Updates the baseline of a setting that has changed. */
+    private void rebase(Setting setting, SettingsDocument before, boolean isFirst) {
+        Entry now = document().entry(setting);
+        boolean wasEdited = edited.remove(setting);
+        boolean isImported = !before.covers(setting) && now.revision() == 0;
+        if (!isShared(setting)) {
+            baselines.accept(setting);
+        } else if (wasEdited && Objects.equals(now.value(), live.value(setting))) {
+            baselines.shared(setting, now.value());
+        } else if ((isFirst || isImported) && !baselines.isNewEdit(setting)) {
+            baselines.mark(setting, firstState(setting));
+        } else if (!isImported) {
+            List<@Nullable String> applied = new ArrayList<>();
+            applied.add(now.value());
+            if (before.covers(setting)) {
+                applied.add(before.entry(setting).value());
             }
+            if (document().revisions().files() != before.revisions().files()) {
+                applied.add(now.saved());
+            }
+            baselines.superseded(setting, applied);
         }
     }
 
-    /** Loads the ACL file. Returns the users that this has changed, or that now differ from their shared value. */
-    Set<Setting> loadUsers(Runnable load) {
-        Map<Setting, String> before = live.values(Setting.Kind.USER);
-        load.run();
-        Map<Setting, String> after = live.values(Setting.Kind.USER);
-        matchFiles(Setting.Kind.USER);
-        Set<Setting> changed = new TreeSet<>(settingsOf(Setting.Kind.USER));
-        changed.addAll(before.keySet());
-        changed.addAll(after.keySet());
-        changed.removeIf(user ->
-                Objects.equals(after.get(user), before.get(user)) && Objects.equals(after.get(user), valueOf(user)));
-        return changed;
-    }
+    // ---- the stored file
 
     /** Writes and syncs the file if it is outdated. */
     void store() throws IOException {
-        if (isDirty) {
-            new SettingsFile(document, remembered).write(path);
-            storedText = document.encode();
-            isDirty = false;
+        SettingsDocument current = document;
+        if (isDirty && current != null) {
+            store.write(new SettingsFile(current, baselines.toStore(current), false));
         }
+        isDirty = false;
+    }
+
+    /** Deletes the document and its file. The values stay in effect. */
+    void delete() throws IOException {
+        store.delete();
+        document = null;
     }
 
     /** Rewrites the file if it is corrupt or missing, and returns whether it was intact. */
     boolean scrub() throws IOException {
-        if (storedText == null || SettingsFile.isIntact(path)) {
+        if (store.verify()) {
             return true;
         }
         isDirty = true;

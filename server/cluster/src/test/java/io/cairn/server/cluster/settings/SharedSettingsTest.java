@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.settings.Setting;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
@@ -24,10 +26,15 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -70,10 +77,25 @@ class SharedSettingsTest {
         settings.store();
     }
 
+    private SettingsEditor editor() {
+        return new SettingsEditor(settings);
+    }
+
+    private SettingsDocument next(Map<Setting, String> values) {
+        Map<Setting, SettingsDocument.Entry> entries = new HashMap<>();
+        values.forEach((setting, value) -> entries.put(
+                setting, new SettingsDocument.Entry(settings.document().nextRevision(), value, value)));
+        return settings.document().with(entries);
+    }
+
     private void receive(Setting setting, String value) throws IOException {
-        String text = settings.document().with(List.of(setting), any -> value).encode();
-        settings.adopt(SettingsDocument.parse(text), Set.of());
+        String text = SettingsText.forMembers(next(Collections.singletonMap(setting, value)));
+        settings.receive(SettingsText.parse(text).document(), Set.of());
         settings.store();
+    }
+
+    private void define(List<Setting> named, String rules) {
+        editor().change(named, () -> named.forEach(user -> users.define(user.name(), rules)), true);
     }
 
     private void set(String name, String value) {
@@ -81,14 +103,13 @@ class SharedSettingsTest {
     }
 
     private void rewrite() throws IOException {
-        ConfigFile.rewrite(configuration);
-        Stream.of(Setting.Kind.values()).forEach(settings::matchFiles);
+        editor().save(() -> ConfigFile.rewrite(configuration), false);
         settings.store();
     }
 
     private void assertTimeout(String value, Setting... edited) {
         assertEquals(value, configuration.text(Directives.TIMEOUT));
-        assertEquals(Set.of(edited), settings.edited());
+        assertEquals(Set.of(edited), settings.edited);
     }
 
     private Path file() {
@@ -108,7 +129,7 @@ class SharedSettingsTest {
         receive(TIMEOUT, "4");
         restart();
         assertTimeout("4");
-        settings.adopt(SettingsDocument.EMPTY, Set.of());
+        settings.receive(SettingsDocument.EMPTY, Set.of());
         assertTimeout("3");
         assertNull(users.find("app"));
     }
@@ -187,18 +208,17 @@ class SharedSettingsTest {
         assertNull(users.find("app"));
         start("user app on >second");
         assertNull(users.find("app"));
-        assertEquals(Set.of(), settings.edited());
+        assertEquals(Set.of(), settings.edited);
     }
 
     @Test
     void aclLoadReportsItsDifferences() throws IOException {
         Path acl = Files.writeString(directory.resolve("users.acl"), "user same on\nuser gone on\nuser changed on\n");
         start("aclfile users.acl");
-        receive(APP, "on");
+        define(List.of(APP), "on");
         Files.writeString(acl, "user same on\nuser new on\nuser changed off\n");
         assertEquals(
-                "[user app, user changed, user gone, user new]",
-                settings.loadUsers(users::load).toString());
+                "[user app, user changed, user gone, user new]", new TreeSet<>(editor().loadUsers(true)).toString());
     }
 
     @Test
@@ -215,7 +235,7 @@ class SharedSettingsTest {
                             .toList());
         }
         for (Setting.Kind kind : Setting.Kind.values()) {
-            assertTrue(settings.share(settings.live.values(kind).keySet()));
+            assertTrue(editor().share(settings.live.values(kind).keySet()));
         }
         List<Map<Setting, String>> before =
                 Stream.of(Setting.Kind.values()).map(settings.live::values).toList();
@@ -254,7 +274,7 @@ class SharedSettingsTest {
                 "yes",
                 Setting.directive("requirepass"),
                 "other");
-        settings.adopt(SettingsDocument.EMPTY.with(values.keySet(), values::get), Set.of());
+        settings.receive(next(values), Set.of());
         receive(Setting.user("default"), null);
         for (int run = 0; run < 2; run++) {
             assertTimeout("5");
@@ -270,8 +290,112 @@ class SharedSettingsTest {
     @Test
     void refusesToGrowBeyondWhatAReplicaAccepts() throws IOException {
         start("");
-        assertFalse(settings.share(List.of(Setting.user("x".repeat(SharedDocument.MAX_LENGTH)))));
+        assertFalse(editor().share(List.of(Setting.user("x".repeat(SharedDocument.MAX_LENGTH)))));
         assertEquals(SettingsDocument.EMPTY, settings.document());
+    }
+
+    @Test
+    void aFullDocumentRefusesNewUsersButNoRevocation() throws IOException {
+        start("user app on >secret");
+        editor().complete();
+        List<Setting> large = List.of(Setting.user("large"));
+        assertThrows(CommandException.class, () -> define(large, "on ~" + "x".repeat(SharedDocument.MAX_LENGTH)));
+        assertNull(users.find("large"));
+        define(large, "on ~" + "x".repeat(SharedDocument.MAX_LENGTH - (33 << 10)));
+        String pattern = " ~" + "y".repeat(2 << 10);
+        assertThrows(CommandException.class, () -> define(List.of(APP), "on" + pattern));
+        define(List.of(APP), "off" + pattern);
+        define(List.of(APP), null);
+    }
+
+    @Test
+    void shortLivedUsersLeaveNothingBehind() throws IOException {
+        Path acl = Files.writeString(directory.resolve("users.acl"), "user app on");
+        start("aclfile users.acl");
+        editor().complete();
+        Set<Setting> known = settings.known();
+        for (int first = 0; first < 100_000; first += 500) {
+            List<Setting> batch = IntStream.range(first, first + 500)
+                    .mapToObj(i -> Setting.user("brief" + i))
+                    .toList();
+            for (String rules : Arrays.asList("on", null)) {
+                define(batch, rules);
+                if (first % 20_000 == 0) {
+                    editor().save(users::save, true);
+                }
+            }
+        }
+        settings.store();
+        assertEquals(known, settings.known());
+        assertFalse((Files.readString(file()) + Files.readString(acl)).contains("brief"));
+    }
+
+    @Test
+    void theDeletionOfAnUnknownUserExpires() throws IOException {
+        start("");
+        editor().complete();
+        for (int i = 0; i < 2 * SettingsDocument.DELETION_REVISIONS; i++) {
+            define(List.of(Setting.user("unknown" + i)), null);
+        }
+        assertEquals(
+                SettingsDocument.DELETION_REVISIONS,
+                settings.document().entries().size());
+    }
+
+    @Test
+    void trustsOnlyARevocationAgainstTheBaselinesOfRelease13() throws IOException {
+        String text = SettingsText.withChecksum("cairn-settings 1\nuser app 2 =on+%7Ea* - - shared\n");
+        Files.writeString(file(), text);
+        start("user app on >earlier");
+        assertEquals(List.of(), users.find("app").user().hashes());
+        assertEquals(Set.of(APP), settings.baselines.conflicts());
+        start("user app off >earlier");
+        assertFalse(users.find("app").user().isOn());
+        assertEquals(text, Files.readString(file()));
+        configuration.note(GroupDirectives.SHARE_SETTINGS, "no");
+        assertNull(SharedSettings.open(configuration));
+    }
+
+    @Test
+    void readsFormat2() throws IOException {
+        Files.writeString(file(), SettingsText.withChecksum("""
+                cairn-settings 2
+                complete 3 2 2
+                local repl
+                directive timeout 1 =7
+                user app 3 =on =off
+                baselines
+                directive timeout =0 conflict =5
+                """));
+        start("timeout 5\nuser repl on");
+        assertTimeout("7");
+        assertEquals(Set.of(TIMEOUT), settings.baselines.conflicts());
+        assertTrue(users.find("app").user().isOn() && users.find("repl").user().isOn());
+    }
+
+    @Test
+    void aFileThatIsInvalidOrMissingForAWhileIsNoEdit() throws IOException {
+        start("timeout 1");
+        Files.writeString(directory.resolve("cairn.conf"), "timeout \"");
+        receive(TIMEOUT, "2");
+        Files.delete(directory.resolve("cairn.conf"));
+        receive(TIMEOUT, "3");
+        start("TIMEOUT \"1\"\r\n");
+        assertTimeout("3");
+    }
+
+    @Test
+    void aPipeIsReadOnlyOnce() throws Exception {
+        Path pipe = directory.resolve("pipe");
+        assertEquals(0, new ProcessBuilder("mkfifo", pipe.toString()).start().waitFor());
+        for (String text : List.of("", "timeout 1")) {
+            FutureTask<Path> writer = new FutureTask<>(() -> Files.writeString(pipe, text));
+            new Thread(writer, "pipe-writer").start();
+            start("include " + pipe);
+            writer.get();
+            receive(TIMEOUT, "2");
+            assertEquals(text.isEmpty() ? "0" : "1", settings.files.value(TIMEOUT));
+        }
     }
 
     @Test
@@ -292,11 +416,11 @@ class SharedSettingsTest {
     @Test
     void readsFormat1AndRefusesALaterOne() throws IOException {
         String body = "directive timeout 1 =7 =0 =0 shared\nuser app 2 =on+%7Ea* - - shared\n";
-        Files.writeString(file(), SettingsDocument.withChecksum("cairn-settings 1\n" + body));
+        Files.writeString(file(), SettingsText.withChecksum("cairn-settings 1\n" + body));
         start("");
         assertTimeout("7");
         assertTrue(settings.live.value(APP).contains(" ~a* "));
-        Files.writeString(file(), SettingsDocument.withChecksum("cairn-settings 2\n" + body));
+        Files.writeString(file(), SettingsText.withChecksum("cairn-settings 3\n" + body));
         assertTrue(assertThrows(IOException.class, this::restart).getMessage().contains("use the version"));
     }
 
@@ -310,7 +434,7 @@ class SharedSettingsTest {
             flipped[bit / 8] ^= (byte) (1 << bit % 8);
             for (byte[] bytes : List.of(flipped, Arrays.copyOf(intact, bit / 8))) {
                 String text = new String(bytes, StandardCharsets.ISO_8859_1);
-                assertThrows(IllegalArgumentException.class, () -> SettingsFile.parse(text));
+                assertThrows(IllegalArgumentException.class, () -> SettingsText.parse(text));
             }
         }
         Files.write(file(), new byte[0]);
@@ -325,20 +449,25 @@ class SharedSettingsTest {
         String alphabet = " \n\r%=-+09az";
         int refused = 0;
         for (int round = 0; round < 2_000; round++) {
-            StringBuilder text = new StringBuilder("directive hz 1 =7 =0 - own\nuser a%22 2 - =on+%7E - shared");
+            StringBuilder text = new StringBuilder(
+                    round % 2 == 0
+                            ? "1\ndirective hz 1 =7 =0 - own\nuser a%22 2 - =on+%7E - shared"
+                            : "2\ncomplete 3 2 1\nlocal r\nuser a%22 2 - =on\nbaselines\nuser a - conflict =on");
             for (int edits = random.nextInt(4); edits >= 0; edits--) {
                 int at = random.nextInt(text.length());
                 text.replace(at, at + random.nextInt(3), "" + alphabet.charAt(random.nextInt(alphabet.length())));
             }
             SettingsDocument parsed;
             try {
-                parsed = SettingsFile.parse(SettingsDocument.withChecksum("cairn-settings 1\n" + text + "\n"))
+                parsed = SettingsText.parse(SettingsText.withChecksum("cairn-settings " + text + "\n"))
                         .document();
             } catch (IllegalArgumentException e) {
                 refused++;
                 continue;
             }
-            assertEquals(parsed, SettingsDocument.parse(parsed.encode()));
+            assertEquals(
+                    parsed,
+                    SettingsText.parse(SettingsText.encode(parsed, null)).document());
         }
         assertTrue(refused > 0 && refused < 2_000);
     }

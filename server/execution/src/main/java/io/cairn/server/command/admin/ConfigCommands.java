@@ -159,11 +159,9 @@ public final class ConfigCommands {
     }
 
     private Reply rewrite(Call call) {
-        List<Setting.Kind> saved = configuration.text(Directives.ACLFILE).isEmpty()
-                ? List.of(Setting.Kind.DIRECTIVE, Setting.Kind.USER)
-                : List.of(Setting.Kind.DIRECTIVE);
+        boolean savesUsers = configuration.text(Directives.ACLFILE).isEmpty();
         try {
-            settings.save(saved, () -> ConfigFile.rewrite(configuration));
+            settings.save(Session.of(call), savesUsers, () -> ConfigFile.rewrite(configuration));
         } catch (ConfigException e) {
             throw new CommandException("ERR " + e.getMessage());
         }

@@ -232,7 +232,7 @@ public final class AclCommands {
 
     private Reply save(Call call) {
         requireFile();
-        return once(call, () -> changes.save(List.of(Setting.Kind.USER), users::save));
+        return once(call, () -> changes.save(Session.of(call), true, users::save));
     }
 
     private void requireFile() {

@@ -1,0 +1,47 @@
+package io.cairn.server.cluster.group;
+
+import io.cairn.server.cluster.NodeFlag;
+import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.bus.MemberNote;
+import io.cairn.server.cluster.service.ClusterService;
+import io.cairn.server.cluster.service.GroupBus;
+import io.cairn.server.cluster.settings.SharingMembers;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The nodes of a group, as the cluster bus knows them.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+record BusMembers(ClusterService cluster) implements SharingMembers {
+    @Override
+    public boolean hasJoined() {
+        return GroupBus.hasJoined(cluster.control().topology());
+    }
+
+    @Override
+    public boolean includes(String node) {
+        return cluster.control().topology().node(node) != null;
+    }
+
+    @Override
+    public boolean readCompleteDocuments() {
+        return notes().allMatch(note ->
+                note != null && note.settings().isSharing() && note.settings().readsFormat2());
+    }
+
+    @Override
+    public boolean haveEqualUsers() {
+        long own = cluster.groupBus().own().usersDigest();
+        return own != 0 && notes().allMatch(note -> note != null && note.usersDigest() == own);
+    }
+
+    /** The notes of the other nodes, with null for one that has sent none. */
+    private Stream<@Nullable MemberNote> notes() {
+        Topology now = cluster.control().topology();
+        return now.nodes().stream()
+                .filter(node -> !now.isMyself(node) && !node.is(NodeFlag.HANDSHAKE))
+                .map(node -> cluster.groupBus().noteOf(node.id()));
+    }
+}

@@ -1,0 +1,20 @@
+package io.cairn.server.cluster.settings;
+
+/**
+ * What {@link SettingsReplication} knows about the nodes of its group. No method blocks.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public interface SharingMembers {
+    /** Whether this node has its place in a group. */
+    boolean hasJoined();
+
+    /** Whether the node with this ID is known. */
+    boolean includes(String node);
+
+    /** Whether all nodes have announced that they share settings, and can read a document that lists all users. */
+    boolean readCompleteDocuments();
+
+    /** Whether all nodes have announced the same users. */
+    boolean haveEqualUsers();
+}

@@ -1,0 +1,59 @@
+package io.cairn.server.cluster.settings;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares definitions of a user, in the canonical form of {@link io.cairn.server.acl.User#toString}. Null is an absent user.
+ *
+ * <p><i>Immutable.</i>
+ */
+final class UserRules {
+    private static final String NOPASS = "nopass";
+
+    private UserRules() {}
+
+    private static List<String> words(@Nullable String rules) {
+        return rules == null ? List.of() : List.of(rules.split(" ", -1));
+    }
+
+    /** Whether the user exists and is enabled. */
+    static boolean isEnabled(@Nullable String rules) {
+        return words(rules).contains("on");
+    }
+
+    /** Whether the user accepts any password. */
+    static boolean isOpen(@Nullable String rules) {
+        return words(rules).contains(NOPASS);
+    }
+
+    /** The password hashes, each with its leading {@code #}. */
+    static List<String> passwords(@Nullable String rules) {
+        return words(rules).stream().filter(word -> word.startsWith("#")).toList();
+    }
+
+    /** Replaces the passwords, which follow the flags {@code on} and {@code sanitize-payload} or their opposites. */
+    static String withPasswords(String rules, List<String> passwords) {
+        List<String> words = new ArrayList<>(words(rules));
+        words.removeIf(word -> word.startsWith("#") || word.equals(NOPASS));
+        words.addAll(2, passwords);
+        return String.join(" ", words);
+    }
+
+    /**
+     * Whether an edit of an outdated line keeps a rule that has since been removed from the shared definition, such as a
+     * password, or lacks a restriction that has been added to it.
+     */
+    static boolean undoes(@Nullable String outdated, @Nullable String edited, @Nullable String shared) {
+        Set<String> before = Set.copyOf(words(outdated));
+        Set<String> after = Set.copyOf(words(edited));
+        Set<String> current = Set.copyOf(words(shared));
+        return before.stream().anyMatch(rule -> after.contains(rule) && !current.contains(rule))
+                || (outdated != null
+                        && current.stream()
+                                .anyMatch(rule ->
+                                        rule.startsWith("-") && !before.contains(rule) && !after.contains(rule)));
+    }
+}
