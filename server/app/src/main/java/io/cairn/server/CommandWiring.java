@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.server.backup.BackupService;
+import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.execution.CommandRunner;
@@ -38,7 +39,9 @@ final class CommandWiring {
         Engine engine = storage.engine;
         saves = new SaveCommands(engine, storage.dump);
         savePoints = new SavePoints(configuration, saves);
-        backups = new BackupService(configuration, engine, Version.text());
+        SharedSettings shared = storage.sharedSettings;
+        backups = new BackupService(
+                configuration, engine, Version.text(), () -> shared == null ? null : shared.archiveText());
         search = new SearchService(configuration, engine, storage.executor, slots.hasAllKeys);
         rules = new ClientRules(
                 configuration,

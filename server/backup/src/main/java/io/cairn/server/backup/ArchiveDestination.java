@@ -1,6 +1,7 @@
 package io.cairn.server.backup;
 
 import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.ArchivedSettings;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
@@ -152,7 +153,7 @@ final class ArchiveDestination implements Destination {
     @Override
     public long sequence() throws IOException {
         Archive archive = archive();
-        long max = 0;
+        long max = new ArchivedSettings(archive).sequence();
         for (String history : archive.histories()) {
             max = Math.max(max, Math.max(Moments.ofFileName(history), lastWriteMillis(archive, history)));
         }

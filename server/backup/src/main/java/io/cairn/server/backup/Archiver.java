@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  *   archive/progress     the {@link Progress}
  *   archive/owner        the tokens of its {@link Ownership}
  *   archive/part         the part that is being sent; {@code part.new} while it is written
+ *   archive/settings     the sequence of the {@link SettingsArchiver}
  *   archive/rest/        hard links to the unarchived rest of a WAL that a full resync has replaced
  *   archive/rest.dialects  the {@link DialectHistory} of that WAL, unless it is empty
  * </pre>
@@ -85,6 +86,7 @@ final class Archiver {
     private final Clock clock;
     private final Destination destination;
     private final Path workDir;
+    private final SettingsArchiver sharedSettings;
     private final Supplier<Settings> settings;
     private final PeriodicTask task; // never interrupted, which would close the WAL files that it reads and syncs
     private volatile boolean closed;
@@ -113,13 +115,15 @@ final class Archiver {
     /**
      * @param currentWal supplies the engine's WAL, which a full resync or a rewind replaces
      * @param workDir the directory for its own files
+     * @param sharedSettings supplies the group's users and directives, or null if there are none to archive
      */
     Archiver(
             Engine engine,
             Supplier<Wal> currentWal,
             Destination destination,
             Path workDir,
-            Supplier<Settings> settings) {
+            Supplier<Settings> settings,
+            Supplier<@Nullable String> sharedSettings) {
         this.engine = engine;
         this.currentWal = currentWal;
         this.clock = engine.clock();
@@ -127,6 +131,7 @@ final class Archiver {
         this.destination = destination;
         this.workDir = workDir;
         this.settings = settings;
+        this.sharedSettings = new SettingsArchiver(sharedSettings, destination, workDir.resolve("settings"), clock);
         this.task = engine.context().scheduler().task("archiver", () -> retryMillis, () -> {
             attempt();
             return false;
@@ -274,11 +279,13 @@ final class Archiver {
         if (known.position() < checkpoint.state().offset()) {
             throw notArchivedYet();
         }
+        long sequence = sequenceAfter(known.sequence(), clock);
+        sharedSettings.send(sequence, cancellation);
         return new Manifest.Lineage(
                 known.history(),
                 known.end(),
                 known.baseMillis() == 0 ? "" : Moments.fileName(known.baseMillis()),
-                sequenceAfter(known.sequence(), clock));
+                sequence);
     }
 
     /**
@@ -464,6 +471,7 @@ final class Archiver {
         long end = wal.end();
         try {
             sendNew(wal, keyspace.dialects(), known, isFlush);
+            sharedSettings.sendChange(known.sequence(), isFlush, () -> closed);
             if (isFlush) {
                 destination.requireOwned(); // last, so that a flush never confirms a history that has been superseded
             }

@@ -43,6 +43,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -79,6 +80,7 @@ public final class BackupService implements AutoCloseable {
     private final TransferTimeout timeout;
     private final String version;
     private final Path workDir;
+    private final Supplier<@Nullable String> sharedSettings;
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
     private final Semaphore idle = new Semaphore(1); // held while a base backup is in progress
@@ -97,19 +99,24 @@ public final class BackupService implements AutoCloseable {
      * Creates the service for a server.
      *
      * @param version the Cairn version
+     * @param sharedSettings supplies the users and directives that the server has from a group, or null
      * @throws IOException if the directives contradict each other
      */
-    public BackupService(Configuration configuration, Engine engine, String version) throws IOException {
+    public BackupService(
+            Configuration configuration, Engine engine, String version, Supplier<@Nullable String> sharedSettings)
+            throws IOException {
         this.configuration = configuration;
         this.engine = engine;
         this.clock = engine.clock();
         this.watch = engine.context().scheduler().task("backup-watch", POLL_MILLIS, this::watch);
         this.timeout = TransferTimeout.of(clock, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         this.version = version;
+        this.sharedSettings = () -> configuration.isYes(BackupDirectives.BACKUP_SETTINGS) ? sharedSettings.get() : null;
         this.workDir = engine.options().directory().resolve(WORK_DIR);
         this.destination = destination();
-        this.archiver =
-                destination == null ? null : new Archiver(engine, this::wal, destination, workDir, this::settings);
+        this.archiver = destination == null
+                ? null
+                : new Archiver(engine, this::wal, destination, workDir, this::settings, this.sharedSettings);
     }
 
     /** The current WAL. Without one, {@link #check} refuses an archive, and {@link #newCopy} a base backup. */
@@ -308,9 +315,12 @@ public final class BackupService implements AutoCloseable {
                             + " would hide later WAL: name another location, or none for this server's own archive");
         }
         Destination target = new ArchiveDestination(storage);
-        return copy.take(
-                target,
-                checkpoint -> new Manifest.Lineage("", null, "", Archiver.sequenceAfter(target.sequence(), clock)));
+        return copy.take(target, checkpoint -> {
+            long sequence = Archiver.sequenceAfter(target.sequence(), clock);
+            new SettingsArchiver(sharedSettings, target, workDir.resolve("standalone-settings"), clock)
+                    .send(sequence, () -> closed);
+            return new Manifest.Lineage("", null, "", sequence);
+        });
     }
 
     private void prune() {

@@ -42,6 +42,9 @@ public final class BackupDirectives {
             .range(0, Integer.MAX_VALUE)
             .doc(
                     "Minimum number of base backups to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
+    public static final Directive BACKUP_SETTINGS = SECTION.directive(Kind.YES_NO, "backup-settings", "yes")
+            .doc(
+                    "Whether backups include the users and directives that a group shares with group-share-settings. They then contain password hashes.");
     public static final Directive BACKUP_FOLLOWER = SECTION.directive(Kind.YES_NO, "backup-follower", "no")
             .fixed()
             .doc(

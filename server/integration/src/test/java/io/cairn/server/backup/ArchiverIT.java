@@ -53,7 +53,8 @@ final class ArchiverIT {
                     () -> Wal.require(engine.wal()),
                     destination,
                     scratch,
-                    () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()));
+                    () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()),
+                    () -> null);
             archiver.start();
             try {
                 Await.await("the command runs", () -> Files.exists(data.resolve("began")));

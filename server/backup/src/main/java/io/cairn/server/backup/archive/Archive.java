@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
+ *   settings/SEQUENCE-CHECKSUM            the {@link ArchivedSettings}
  *   pending/SEQUENCE                      announces a base backup whose writer cannot take the lock:
  *                                         archive-command, or a server that writes to a bucket
  *   LOCK                                  locked while a base backup is written or the archive is pruned
@@ -213,7 +214,7 @@ public final class Archive {
         return stray;
     }
 
-    private List<ArchiveFile> list(String directory, Predicate<String> names) throws IOException {
+    List<ArchiveFile> list(String directory, Predicate<String> names) throws IOException {
         return storage.list(directory).stream()
                 .map(entry -> new ArchiveFile(storage, entry))
                 .filter(file -> names.test(file.name()))

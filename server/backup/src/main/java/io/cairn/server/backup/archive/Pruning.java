@@ -54,7 +54,9 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
                 bytes += archive.manifest(base.name()).delete();
             }
             List<Manifest> kept = all.subList(deleted, all.size());
-            bytes += deleteRows(archive, kept, announced) + deleteWal(catalog, kept);
+            bytes += deleteRows(archive, kept, announced)
+                    + deleteWal(catalog, kept)
+                    + new ArchivedSettings(archive).prune();
             List<ArchiveFile> pending = inProgress(announced, all);
             for (ArchiveFile file : announced) {
                 bytes += pending.contains(file) ? 0 : file.delete();

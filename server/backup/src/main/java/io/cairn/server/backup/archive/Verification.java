@@ -78,6 +78,9 @@ public final class Verification {
                 checks.put(part.file(), () -> part.check().file().size());
             }
         }
+        for (ArchiveFile file : new ArchivedSettings(archive).files()) {
+            checks.put(file, () -> ArchivedSettings.read(file).length());
+        }
         missingRows(bases, run(checks, listener));
         for (Timeline timeline : timelines) {
             CorruptBackupException missing = catalog.missingAfter(timeline);

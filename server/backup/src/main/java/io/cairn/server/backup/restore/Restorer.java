@@ -20,19 +20,25 @@ import io.cairn.platform.SystemError;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.ArchivedDataFiles;
+import io.cairn.server.backup.archive.ArchivedSettings;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.storage.Prefetcher;
+import io.cairn.server.config.GroupDirectives;
+import io.cairn.server.config.PrivateFile;
 import io.cairn.server.persistence.RestoreMark;
 import io.cairn.server.replay.FileCommands;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores an archive into an empty directory: copies a base backup, then replays the WAL up to the recovery target.
@@ -76,6 +82,7 @@ public final class Restorer {
     private final StepObserver steps;
     private Map<String, String> renamedCommands = Map.of();
     private long collectedAt;
+    private boolean restoresSettings;
 
     /** Creates a restorer for an archive. */
     public Restorer(Archive archive, Clock clock, Listener listener, StepObserver steps) {
@@ -88,6 +95,12 @@ public final class Restorer {
     /** Sets the {@code rename-command} directives of a Redis or Valkey whose stream is in the archive, and returns this. */
     public Restorer withRenamedCommands(Map<String, String> renamed) {
         renamedCommands = renamed;
+        return this;
+    }
+
+    /** Sets whether {@link #restore} also restores the {@link ArchivedSettings}, which it does not by default. */
+    public Restorer withSettings(boolean restores) {
+        restoresSettings = restores;
         return this;
     }
 
@@ -153,17 +166,25 @@ public final class Restorer {
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
         requireSpace(base, into.directory());
+        String settings = restoresSettings && !mode.equals(AS_REPLICA) ? settings(base) : null;
         plan.notes().forEach(listener::say);
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());
         String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + mode + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what, steps)) {
             RestoreMark mark = new RestoreMark(into.directory());
-            mark.delete(); // that of an interrupted attempt
+            Path settingsFile = into.directory().resolve(GroupDirectives.SETTINGS_FILE);
+            // An interrupted attempt may have had other options.
+            mark.delete();
+            Files.deleteIfExists(settingsFile);
             try {
                 fill(restore, plan);
                 if (!mode.equals(AS_REPLICA)) {
                     mark.create();
+                }
+                if (settings != null) {
+                    PrivateFile.replace(settingsFile, settings.getBytes(StandardCharsets.US_ASCII));
+                    listener.say("restored the newest shared users and directives, which override the server's files");
                 }
                 return completion.complete(restore, plan);
             } catch (CorruptBackupException e) {
@@ -178,6 +199,15 @@ public final class Restorer {
                         e);
             }
             throw e;
+        }
+    }
+
+    private @Nullable String settings(Manifest base) throws IOException {
+        try {
+            return new ArchivedSettings(archive).newest(base);
+        } catch (CorruptBackupException e) {
+            throw new IOException(
+                    e.getMessage() + "; replace it from a copy of the archive, or restore with --no-settings", e);
         }
     }
 

@@ -55,6 +55,12 @@ final class Restoration {
                     "Keep the replication ID and offset, so that a server on DIR continues from the primary with a partial resync")
     private boolean isReplica;
 
+    @Option(
+            names = "--no-settings",
+            description =
+                    "Omit the users and directives that a group has shared, so that the server uses only its own files")
+    private boolean omitsSettings;
+
     @Mixin
     private DataOptions data = new DataOptions();
 
@@ -89,6 +95,7 @@ final class Restoration {
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
             Restorer restorer = new Restorer(Archive.open(location), clock, progress, steps)
+                    .withSettings(!omitsSettings)
                     .withRenamedCommands(data.of(directory).renamedCommands());
             result = Threads.call(
                     "restore",

@@ -1,0 +1,83 @@
+package io.cairn.server.backup.archive;
+
+import io.cairn.server.backup.storage.ArchiveFile;
+import io.cairn.server.backup.storage.Checksums;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The users and directives that a group shares, in an archive. Only the newest file counts, whatever the recovery target,
+ * so that a restore brings back no revoked login.
+ *
+ * <p>A file is named after its {@linkplain Manifest.Lineage#sequence sequence}, in 18 digits, and its SHA-256. It holds the
+ * contents of {@code group-settings}, or {@link #NONE}. Every base backup stores the settings again, so a file that is older
+ * than the base backup is from a server that no longer writes here.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public record ArchivedSettings(Archive archive) {
+    /** The contents of a file which records that the server no longer archives settings. */
+    public static final String NONE = "none\n";
+
+    private static final String DIRECTORY = "settings";
+    private static final Pattern NAME = Pattern.compile("[0-9]{18}-[0-9a-f]{64}");
+
+    /** The name of a file in the archive. */
+    public static String name(long sequence, String text) {
+        return String.format(Locale.ROOT, "%s/%018d-%s", DIRECTORY, sequence, Checksums.of(text));
+    }
+
+    /** The files, the oldest first. */
+    List<ArchiveFile> files() throws IOException {
+        return archive.list(DIRECTORY, NAME.asMatchPredicate());
+    }
+
+    private static long sequence(ArchiveFile file) {
+        return Long.parseLong(file.name().substring(0, file.name().indexOf('-')));
+    }
+
+    /** The sequence of the newest file, or 0. */
+    public long sequence() throws IOException {
+        return files().stream().mapToLong(ArchivedSettings::sequence).max().orElse(0);
+    }
+
+    /** The settings for a restore from a base backup, or null if there are none. */
+    public @Nullable String newest(Manifest base) throws IOException {
+        List<ArchiveFile> files = files();
+        if (files.isEmpty()
+                || sequence(files.get(files.size() - 1)) < base.lineage().sequence()) {
+            return null;
+        }
+        try {
+            String text = read(files.get(files.size() - 1));
+            return text.equals(NONE) ? null : text;
+        } catch (NoSuchFileException e) {
+            if (files().equals(files)) {
+                throw e;
+            }
+            return newest(base); // the server has just replaced it
+        }
+    }
+
+    static String read(ArchiveFile file) throws IOException {
+        String text = file.text();
+        if (!file.name().endsWith(Checksums.of(text))) {
+            throw new CorruptBackupException(file, "is damaged: it does not match its checksum");
+        }
+        return text;
+    }
+
+    /** Deletes all files but the newest, and returns the space freed. */
+    public long prune() throws IOException {
+        List<ArchiveFile> files = files();
+        long bytes = 0;
+        for (int i = 0; i < files.size() - 1; i++) {
+            bytes += files.get(i).delete();
+        }
+        return bytes;
+    }
+}
