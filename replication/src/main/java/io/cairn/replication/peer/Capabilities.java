@@ -96,6 +96,12 @@ public final class Capabilities {
      */
     public static final String SHARED_DOCUMENT = "shared-document";
 
+    /** The replica relies on the {@link SharedDocument}, and must not be sent data without it. */
+    public static final String NEEDS_DOCUMENT = "needs-document";
+
+    /** The reply to the PSYNC of such a replica, if it may not read the document. */
+    public static final String NOT_A_MEMBER = "-NOMASTERLINK The replica is not a member of this group";
+
     /** The start of a message with a part of the document in Base64. */
     public static final String DOCUMENT = "DOCUMENT ";
 

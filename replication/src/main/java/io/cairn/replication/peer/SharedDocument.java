@@ -29,6 +29,11 @@ public interface SharedDocument {
     /** Whether the node with this ID may receive the text. It must not block. */
     boolean isReadableBy(String node);
 
+    /** Whether this node considers itself one of those that receive the text. It must not block. */
+    default boolean isNeeded() {
+        return false;
+    }
+
     /**
      * Stores the text of the node that this one follows. It is called on the link thread.
      *

@@ -1,10 +1,10 @@
 package io.cairn.replication.peer;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,10 +40,16 @@ public final class StreamMessages {
 
     /** The capabilities that this node announces as a replica. */
     public List<String> capabilities() {
-        return Stream.concat(
-                        handlers.keySet().stream().map(name -> Capabilities.MESSAGE + name),
-                        Stream.ofNullable(document).map(shared -> Capabilities.SHARED_DOCUMENT))
-                .toList();
+        List<String> all = new ArrayList<>();
+        handlers.keySet().forEach(name -> all.add(Capabilities.MESSAGE + name));
+        SharedDocument shared = document;
+        if (shared != null) {
+            all.add(Capabilities.SHARED_DOCUMENT);
+            if (shared.isNeeded()) {
+                all.add(Capabilities.NEEDS_DOCUMENT);
+            }
+        }
+        return all;
     }
 
     /** Passes a message to its handler. Returns false if it has none. */

@@ -554,6 +554,8 @@ public final class ReplicaFeed {
             drop("no acknowledgement for " + timeoutMillis + " ms");
         } else if (state == State.ONLINE && heartbeats.isDead(lastReceivedMillis, nowMillis)) {
             drop("no heartbeat for " + heartbeats.timeoutMillis() + " ms");
+        } else if (feeds.isRemovedMember(hello)) {
+            drop("the group has removed the replica");
         } else if (state == State.SEND_SNAPSHOT) {
             lastReceivedMillis = nowMillis; // the sender enforces its own timeout
         }

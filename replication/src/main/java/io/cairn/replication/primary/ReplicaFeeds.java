@@ -11,6 +11,7 @@ import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
@@ -196,6 +197,10 @@ public final class ReplicaFeeds {
             peer.send("-ERR replication requires the WAL, but this node runs with 'wal no'\r\n");
             return null;
         }
+        if (isRemovedMember(hello)) {
+            peer.send(Capabilities.NOT_A_MEMBER + "\r\n");
+            return null;
+        }
         watch(wal);
         TypeUsage types = engine.keyspace().types();
         ReplicaFeed feed = new ReplicaFeed(this, peer, hello, wal, engine.keyspace(), clock.monotonicMillis());
@@ -314,6 +319,18 @@ public final class ReplicaFeeds {
             case LEADING -> primary.hasCompleteWal() || !isOther || resync.partial() || offset <= 1;
         };
         return mayServe ? null : "This primary is waiting to hear from the replicas that count for min-replicas-to-ack";
+    }
+
+    /** Whether a replica would serve new data to the users that it had when the group forgot it. */
+    boolean isRemovedMember(ReplicaHello hello) {
+        SharedDocument document = messages().document();
+        QuorumHello member = hello.quorumHello();
+        return document != null
+                && member != null
+                && hello.accepts(Capabilities.NEEDS_DOCUMENT)
+                && !hello.isFetching()
+                && document.isNeeded()
+                && !document.isReadableBy(member.report().node());
     }
 
     /** Returns why a full resync would be pointless right now, or null if it can start. */

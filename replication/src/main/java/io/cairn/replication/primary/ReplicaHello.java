@@ -56,6 +56,7 @@ public record ReplicaHello(
             Capabilities.LARGE_WRITES,
             Capabilities.REPLAY_HINTS,
             Capabilities.SHARED_DOCUMENT,
+            Capabilities.NEEDS_DOCUMENT,
             Capabilities.HEARTBEATS);
 
     /** The defaults for a replica that announced nothing. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
  * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
- * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #refusal},
+ * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #refusal}, {@link #isRemoved},
  * {@link #isExpectedToCount} and {@link #counts}.
  */
 final class LinkQuorum {
@@ -29,6 +29,7 @@ final class LinkQuorum {
     private @Nullable Report donor; // set before the link starts
     private volatile @Nullable Report source;
     private volatile @Nullable String refusal;
+    private volatile boolean isRemoved;
     private volatile QuorumHello.@Nullable Role role; // that the other node had in the last handshake
     private volatile @Nullable Epoch epoch; // adopted on this connection
 
@@ -67,6 +68,16 @@ final class LinkQuorum {
     @Nullable
     String refusal() {
         return refusal;
+    }
+
+    /** Whether the other node has refused this one as a former member of its group, and has not served it since. */
+    boolean isRemoved() {
+        return isRemoved;
+    }
+
+    /** Takes note of a reply to PSYNC. */
+    void psyncAnswered(String line) {
+        isRemoved = line.equals(Capabilities.NOT_A_MEMBER) || (isRemoved && line.startsWith("-"));
     }
 
     /** Whether the other node is a primary whose writes wait for replicas, or is about to bootstrap a group. */
@@ -139,7 +150,10 @@ final class LinkQuorum {
 
     private String refusal(@Nullable QuorumHello reply) {
         if (reply != null && reply.role() == QuorumHello.Role.DUPLICATE) {
-            return "another running node has this node's ID. Run CLUSTER RESET HARD on the copy";
+            return "another running node has this node's ID. "
+                    + (engine.keyspace().state().hasSlots()
+                            ? "Run CLUSTER RESET HARD on the copy"
+                            : "Start the copy with an empty directory, and add it with cairn group create");
         }
         Report other = reply == null ? null : reply.report();
         Report own = voter.report();

@@ -174,6 +174,7 @@ final class Negotiation {
         if (line.startsWith("+") && link.document.take(line.substring(1))) {
             return;
         }
+        link.quorum.psyncAnswered(line);
         // The next attempt finds the common offset.
         if (takeOver.isAnswered(line) && (!line.startsWith("+CONTINUE") || link.quorum.isInGroup())) {
             control.disconnect("replica replied to PSYNC FAILOVER with " + line);

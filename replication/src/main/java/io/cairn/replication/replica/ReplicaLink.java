@@ -182,6 +182,11 @@ public final class ReplicaLink {
         return afterPromotion == null ? link.quorum.refusal() : afterPromotion;
     }
 
+    /** Whether the primary refuses this node because its group has removed it. */
+    public boolean isRemoved() {
+        return link.quorum.isRemoved();
+    }
+
     /** Whether this link leads directly to a primary that waits for replicas, given this node's own N. */
     public boolean isExpectedToCount(int acks) {
         return link.quorum.isExpectedToCount(acks);

@@ -184,9 +184,9 @@ class GroupStepsIT {
         TrackingWriter writer = writer(nodes);
         try (writer) {
             writer.awaitWrites(20);
-            assertContains(
-                    "has taken over",
-                    group("remove", leaving, leaving).exited(0).out());
+            CommandRun removal = group("remove", leaving, leaving).exited(0);
+            assertContains("has taken over", removal.out());
+            assertFalse(removal.messages().contains("closed"), removal.messages());
             assertEquals(0, leaving.awaitExit());
             leaving.kill();
             awaitStatus(replica, "the loss of 1 member (3 of 3");

@@ -490,6 +490,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "The primary port of this node refuses connections, although the group has a primary.",
                     "If the replication link is down, restore it, which opens the port. Otherwise check that no other program uses the port. See the server log.");
         }
+        identity(snapshot, found);
         if (snapshot.has("group_users_differ")) {
             warning(
                     found,
@@ -499,6 +500,24 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "Compare ACL LIST, and define the same users on all nodes. With group-share-settings, repeat the change on the primary; the replication user is never shared.");
         }
         settings(snapshot, found);
+    }
+
+    private static void identity(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.has("link_removed_from_group")) {
+            critical(
+                    found,
+                    "removed_from_group",
+                    "The group has removed this node, so it receives and serves no data.",
+                    "Stop it and disable its service. To add it again, start it with an empty directory and run cairn group create.");
+        }
+        if (snapshot.has("group_duplicate_ids")) {
+            warning(
+                    found,
+                    "duplicate_node_id",
+                    "Two running nodes have the ID " + snapshot.text("group_duplicate_ids")
+                            + ", so one can take the place of the other.",
+                    "One was started from a copy of the other's directory. Stop the one that has no replication links, and start it with an empty directory.");
+        }
     }
 
     private static void settings(InfoValues snapshot, List<Problem> found) {

@@ -173,6 +173,9 @@ final class ReplicationInfo {
         addIfAny(fields, "link_snapshot_rejected", link.rejection());
         addIfAny(fields, "link_last_refused", link.statistics().lastRefused());
         addIfAny(fields, "link_refused_reason", link.refusal());
+        if (link.isRemoved()) {
+            fields.add("link_removed_from_group", 1);
+        }
         if (link.neededBytes() > 0) {
             fields.add("link_waits_for_disk_bytes", link.neededBytes());
         }

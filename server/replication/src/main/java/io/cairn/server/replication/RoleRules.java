@@ -17,6 +17,7 @@ public final class RoleRules {
     private static final String NOREPLICAS = "NOREPLICAS Not enough good replicas to write.";
     private static final String MASTERDOWN =
             "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    private static final String REMOVED = "MASTERDOWN This node was removed from its group.";
     private static final String FETCHING = "LOADING Cairn is fetching acknowledged writes from a replica";
 
     private static final String STEPS_DOWN = "MISCONF This primary cannot write to its disk, and its replicas can.";
@@ -65,6 +66,10 @@ public final class RoleRules {
     public @Nullable String refusesStale() {
         if (replication.isFetching()) {
             return FETCHING;
+        }
+        ReplicaLink link = replication.link();
+        if (link != null && link.isRemoved()) {
+            return REMOVED; // it no longer learns which users the group deletes
         }
         return !servesStale && engine.isReplica() && replication.isLinkDown() ? MASTERDOWN : null;
     }

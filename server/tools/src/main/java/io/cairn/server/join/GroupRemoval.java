@@ -3,7 +3,9 @@ package io.cairn.server.join;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.ToolException;
+import java.io.EOFException;
 import java.io.IOException;
+import java.net.SocketException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +55,7 @@ final class GroupRemoval {
             if (isMember && group.acks() > 0 && group.follows(running)) {
                 throw new Rounds.Pending(leaving.address() + " to leave the membership");
             }
-            nodes.send(running, "SHUTDOWN"); // The connection closes without a reply, which also ends the round.
+            shutDown(running);
             throw new Rounds.Pending(leaving.address() + " to shut down");
         }
         forget(group);
@@ -61,6 +63,17 @@ final class GroupRemoval {
             throw new Rounds.Pending(leaving.address() + " to leave the membership");
         }
         report(group);
+    }
+
+    /** A node that obeys closes the connection without a reply. The next round shows whether it has stopped. */
+    private void shutDown(NodeView node) throws IOException {
+        try {
+            nodes.send(node, "SHUTDOWN");
+        } catch (IOException e) {
+            if (!(e.getCause() instanceof EOFException || e.getCause() instanceof SocketException)) {
+                throw e;
+            }
+        }
     }
 
     private void requireEnoughOthers(GroupView group) throws IOException {

@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
  *   21  4 digest of their changes at runtime
  *   25  1 1: the node shares settings
  *   26  1 1: it reads format 2 of the shared settings
+ *   27  2 process token
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -27,6 +28,7 @@ import java.nio.ByteBuffer;
  * @param promotionReason why it is the primary
  * @param readState whether it can serve reads as a replica
  * @param settings the digests of its directives
+ * @param processToken a random number from 1 to 65535 that tells two processes with one ID apart, or 0
  */
 public record MemberNote(
         int discoveryPort,
@@ -34,7 +36,8 @@ public record MemberNote(
         Standing standing,
         PromotionReason promotionReason,
         ReadState readState,
-        SettingsNote settings) {
+        SettingsNote settings,
+        int processToken) {
     private static final int AT = 2216;
 
     /** The note of a node that has nothing to report yet. */
@@ -44,7 +47,8 @@ public record MemberNote(
             new Standing(0, false),
             PromotionReason.UNKNOWN,
             ReadState.NOT_SERVING,
-            new SettingsNote(0, 0, false, false));
+            new SettingsNote(0, 0, false, false),
+            0);
 
     static MemberNote read(ByteBuffer message) {
         ByteBuffer in = message.slice(AT, Layout.RESERVED_BYTES);
@@ -54,7 +58,8 @@ public record MemberNote(
                 new Standing(in.getInt(), in.get() != 0),
                 PromotionReason.of(in.get()),
                 ReadState.of(in.get()),
-                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0, in.get() != 0));
+                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0, in.get() != 0),
+                in.getShort() & 0xffff);
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
@@ -69,7 +74,8 @@ public record MemberNote(
                 .putInt(settings.digest())
                 .putInt(settings.changesDigest())
                 .put((byte) (settings.isSharing() ? 1 : 0))
-                .put((byte) (settings.readsFormat2() ? 1 : 0));
+                .put((byte) (settings.readsFormat2() ? 1 : 0))
+                .putShort((short) processToken);
         return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

@@ -65,6 +65,7 @@ public final class GroupService implements PrimaryRoute {
     private final Sessions sessions;
     private final UsersDigest usersDigest;
     private final ReplicaReads reads;
+    private final int processToken;
     private final @Nullable SettingsReplication sharing;
     private final SettingsComparison comparison;
     private final Relays relays;
@@ -96,6 +97,7 @@ public final class GroupService implements PrimaryRoute {
         this.replication = replication;
         this.sessions = sessions;
         usersDigest = new UsersDigest(users);
+        processToken = cluster.random().nextInt(1, 1 << Short.SIZE);
         reads = new ReplicaReads(configuration, engine, replication);
         sharing = shared == null || shared.isDetached()
                 ? null
@@ -160,7 +162,8 @@ public final class GroupService implements PrimaryRoute {
                         new Standing(configuration.count(Directives.REPLICA_PRIORITY), isIndexUnready),
                         cluster.promotionReason(),
                         reads.update(isIndexUnready),
-                        comparison.note()));
+                        comparison.note(),
+                        processToken));
         recordPrimary();
         if (isSettled()) {
             settledMillis = now;
@@ -321,6 +324,10 @@ public final class GroupService implements PrimaryRoute {
         }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         addSuccession(fields);
+        List<String> duplicates = cluster.groupBus().duplicateIds();
+        if (!duplicates.isEmpty()) {
+            fields.add("group_duplicate_ids", String.join(" ", duplicates));
+        }
         Map<String, MemberNote> others = new TreeMap<>();
         for (ClusterNode node : now.nodes()) {
             MemberNote note = cluster.groupBus().noteOf(node.id());

@@ -412,7 +412,7 @@ public final class ClusterMachine {
             if (link.contestedMillis != 0 && !link.hasCopy) {
                 link.hasCopy = true;
                 LOG.warn(
-                        "two running processes have one node ID, and only the first one counts; run CLUSTER RESET HARD on the copy node={}",
+                        "two running processes have one node ID, and only the first one counts; start the copy with an empty directory node={}",
                         sender);
             }
             link.contestedMillis = 0;

@@ -93,7 +93,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final NodeControl control;
     private final MemberChecks memberChecks;
     private final boolean isGroup;
-    private final GroupBus groupBus = new GroupBus(() -> control().topology());
+    private final GroupBus groupBus = new GroupBus(() -> control().topology(), this::nowMillis);
     private volatile Runnable beforeFollowing = () -> {};
     private final AtomicLong roleChanges = new AtomicLong();
     private final CountDownLatch loading = new CountDownLatch(1);

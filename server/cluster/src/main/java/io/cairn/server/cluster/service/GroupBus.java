@@ -5,8 +5,10 @@ import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Header;
 import io.cairn.server.cluster.bus.MemberNote;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,10 +20,13 @@ import org.jspecify.annotations.Nullable;
 public final class GroupBus {
     private final Supplier<Topology> topology;
     private final Map<String, MemberNote> notes = new ConcurrentHashMap<>();
+    private final LongSupplier monotonicMillis;
+    private final DuplicateIds duplicates = new DuplicateIds();
     private volatile MemberNote own = MemberNote.EMPTY;
 
-    GroupBus(Supplier<Topology> topology) {
+    GroupBus(Supplier<Topology> topology, LongSupplier monotonicMillis) {
         this.topology = topology;
+        this.monotonicMillis = monotonicMillis;
     }
 
     /** Whether a node has its place in a group, as the primary or as a replica. */
@@ -49,11 +54,21 @@ public final class GroupBus {
         return topology.get().myself().id().equals(id) ? own : notes.getOrDefault(id, MemberNote.EMPTY);
     }
 
+    /** The IDs under which two processes have recently sent messages. */
+    public List<String> duplicateIds() {
+        return duplicates.current(monotonicMillis.getAsLong());
+    }
+
     void noted(String sender, MemberNote note) {
         Topology now = topology.get();
-        if (now.node(sender) != null && notes.put(sender, note) == null) {
-            notes.keySet().removeIf(id -> now.node(id) == null);
+        if (now.node(sender) == null) {
+            return;
         }
+        if (notes.put(sender, note) == null) {
+            notes.keySet().removeIf(id -> now.node(id) == null);
+            duplicates.retain(notes.keySet());
+        }
+        duplicates.observe(sender, note.processToken(), monotonicMillis.getAsLong());
     }
 
     /**

@@ -296,6 +296,11 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     }
 
     @Override
+    public boolean isNeeded() {
+        return members.hasJoined();
+    }
+
+    @Override
     public synchronized void replace(String text, BooleanSupplier isFollowed) throws IOException {
         if (!isFollowed.getAsBoolean()) {
             return; // the link logs nothing more either
