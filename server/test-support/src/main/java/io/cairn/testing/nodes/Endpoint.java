@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 public abstract class Endpoint {
     private static final int ASK_MILLIS = 2_000;
 
+    private volatile List<String> login = List.of();
+
     protected Endpoint() {}
 
     public abstract int port();
@@ -33,7 +35,24 @@ public abstract class Endpoint {
     }
 
     public RespClient connect() throws IOException {
-        return new RespClient(port());
+        return loggedIn(new RespClient(port()));
+    }
+
+    /** Makes all later connections log in. */
+    public void logInAs(String user, String password) {
+        login = List.of("AUTH", user, password);
+    }
+
+    private RespClient loggedIn(RespClient client) throws IOException {
+        try {
+            if (!login.isEmpty()) {
+                client.succeed(login.toArray());
+            }
+            return client;
+        } catch (IOException e) {
+            client.close();
+            throw e;
+        }
     }
 
     /** Returns the reply as {@link RespClient} does. */
@@ -64,7 +83,7 @@ public abstract class Endpoint {
         if (!isRunning()) {
             return "not running";
         }
-        try (RespClient client = new RespClient(port(), timeoutMillis)) {
+        try (RespClient client = loggedIn(new RespClient(port(), timeoutMillis))) {
             return format(client.call(command));
         } catch (IOException e) {
             return e.toString();

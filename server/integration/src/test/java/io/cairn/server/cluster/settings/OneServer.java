@@ -1,0 +1,69 @@
+package io.cairn.server.cluster.settings;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** The model: a single server that keeps its changes across restarts. Each user has one password. */
+final class OneServer {
+    final Map<String, String> users =
+            new TreeMap<>(Map.of("default", Machine.INITIAL, "app", Machine.INITIAL, "former", Machine.INITIAL));
+    final Map<String, String> file = new TreeMap<>(users);
+    final Set<String> keys = new TreeSet<>();
+    String directive = "";
+
+    private final Set<List<String>> issued = new LinkedHashSet<>();
+
+    OneServer() {
+        users.forEach((user, password) -> issued.add(List.of(user, password)));
+    }
+
+    /** Changes a user, or deletes it if the password is null. */
+    void set(String user, @Nullable String password) {
+        users.compute(user, (name, old) -> password);
+        if (password != null) {
+            issued.add(List.of(user, password));
+        }
+    }
+
+    /** Changes a user in the file too. */
+    void edit(String user, @Nullable String password) {
+        set(user, password);
+        file.compute(user, (name, old) -> password);
+    }
+
+    void save() {
+        file.clear();
+        file.putAll(users);
+    }
+
+    void load() {
+        users.clear();
+        users.putAll(file);
+    }
+
+    /** Compares a node with the model. It tries every login that has ever been valid. */
+    void check(Deployment group, Machine node) throws IOException {
+        for (List<String> login : issued) {
+            assertEquals(
+                    login.get(1).equals(users.get(login.get(0))),
+                    group.admits(node, login.get(0), login.get(1)),
+                    "whether " + node + " admits " + login);
+        }
+        assertFalse(group.admits(node, "default", "anything"), node + " is open");
+        assertEquals(
+                List.of(Machine.DIRECTIVE, directive).toString(),
+                group.reply(node, "CONFIG GET " + Machine.DIRECTIVE),
+                "on " + node);
+        String found = group.reply(node, "KEYS *");
+        assertEquals(keys, Set.of(found.substring(1, found.length() - 1).split(", ", -1)), "the keys of " + node);
+    }
+}

@@ -1,0 +1,132 @@
+package io.cairn.server.cluster.settings;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
+
+import io.cairn.testing.Seeded;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** After any sequence of the manual's procedures, a group has the keys, the logins and the settings of one server. */
+class ProcedureSequencesIT {
+    @TempDir
+    Path home;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    private RealGroup real(Program program) {
+        return new RealGroup(testbed, program, home.resolve("backup"));
+    }
+
+    @Seeded(runs = 40, longRuns = 2000)
+    void inTheSimulation(long seed) throws IOException {
+        Random random = new Random(seed);
+        try (SimulatedGroup group = new SimulatedGroup()) {
+            new Procedures(group, random, home, random.nextInt(3) > 0, random.nextInt(3) == 0).run(2);
+        }
+    }
+
+    @Seeded(runs = 1, longRuns = 20)
+    void onServersWithTheFilesOfRelease13(long seed) throws IOException {
+        new Procedures(real(Program.IN_PROCESS), new Random(seed), home, true, true).run(1);
+    }
+
+    @Seeded(runs = 1, longRuns = 10)
+    @Tag("full")
+    void onProcesses(long seed) throws IOException {
+        Random random = new Random(seed);
+        new Procedures(real(Program.CAIRN), random, home, random.nextBoolean(), random.nextBoolean()).run(1);
+    }
+
+    private List<Machine> create(RealGroup group) throws IOException {
+        List<Machine> machines = new ArrayList<>();
+        for (int i = 0; i < 3; i++) {
+            machines.add(new Machine(home.resolve("node" + i), true).install());
+            group.start(machines.get(i), true);
+        }
+        group.createGroup();
+        return machines;
+    }
+
+    @Test
+    @Tag("full")
+    void aNewUserInOneFileEndsALockOut() throws IOException {
+        RealGroup group = real(Program.IN_PROCESS);
+        List<Machine> machines = create(group);
+        group.run(group.primary(), "ACL SETUSER default off");
+        group.run(group.primary(), "ACL SAVE");
+        Machine replica = machines.get(1);
+        group.stop(replica);
+        replica.editUser("rescue", "secret");
+        group.start(replica, true);
+        group.settle();
+        Node node = group.node(replica);
+        node.logInAs("rescue", "secret");
+        node.text("GROUP", "FAILOVER");
+        node.awaitCounting(2);
+        try (RespClient client = node.connect()) {
+            client.succeed("ACL", "SETUSER", "default", "on");
+            client.succeed("AUTH", Machine.INITIAL);
+            client.succeed("ACL", "DELUSER", "rescue");
+            client.succeed("ACL", "SAVE");
+        }
+        node.logInAs("default", Machine.INITIAL);
+        group.settle();
+        for (Machine machine : machines) {
+            assertTrue(group.admits(machine, "default", Machine.INITIAL));
+            assertFalse(group.admits(machine, "rescue", "secret") || machine.defines("rescue"));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void sharesWithThePreviousReleaseDuringAnUpgrade() throws IOException {
+        String jar = System.getProperty("cairn.former", "");
+        assumeFalse(jar.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
+        RealGroup group = real(Program.jar(Path.of(jar)));
+        List<Machine> machines = create(group);
+        OneServer model = new OneServer();
+        model.directive = "7";
+        model.keys.add("key");
+        model.set("former", null);
+        for (String command : List.of("SET key 1", "CONFIG SET slowlog-max-len 7", "ACL DELUSER former", "ACL SAVE")) {
+            group.run(group.primary(), command);
+        }
+        group.program(Program.IN_PROCESS);
+        Collections.reverse(machines);
+        for (Machine upgraded : machines) {
+            group.run(upgraded, "CONFIG REWRITE");
+            group.restart(upgraded);
+            for (String password : List.of(upgraded + "-follows", upgraded + "-leads")) {
+                group.run(group.primary(), "ACL SETUSER app resetpass >" + password);
+                model.set("app", password);
+                group.handOver(upgraded);
+                for (Machine machine : machines) {
+                    model.check(group, machine);
+                }
+            }
+        }
+        group.node(group.primary()).awaitReply("group_settings_format:2", "INFO", "cluster");
+        group.run(group.primary(), "ACL SAVE");
+        group.handOver(machines.get(0));
+        group.run(group.primary(), "ACL LOAD");
+        for (Machine machine : machines) {
+            group.restart(machine);
+            model.check(group, machine);
+        }
+    }
+}

@@ -1,0 +1,147 @@
+package io.cairn.server.cluster.settings;
+
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.CommandRun;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** Servers that are operated with the commands and tools of the manual. */
+final class RealGroup implements Deployment {
+    private final Testbed testbed;
+    private final Path backup;
+    private final Map<Machine, Node> nodes = new LinkedHashMap<>();
+    private Program program;
+
+    RealGroup(Testbed testbed, Program program, Path backup) {
+        this.testbed = testbed;
+        this.program = program;
+        this.backup = backup;
+    }
+
+    /** Sets the program of the nodes that start from now on. */
+    void program(Program next) {
+        program = next;
+    }
+
+    Node node(Machine machine) {
+        return nodes.get(machine);
+    }
+
+    private NodeGroup running() {
+        return new NodeGroup(nodes.values().stream().filter(Node::isRunning).toList());
+    }
+
+    private static void tool(Stream<?> words) {
+        CommandRun.of(Stream.concat(words, Stream.of("--user", Machine.ADMIN, "-a", Machine.ADMIN))
+                        .toArray())
+                .exited(0);
+    }
+
+    private void tool(Machine server, Object... words) {
+        tool(Stream.concat(
+                Stream.of(words),
+                Stream.of("-h", "127.0.0.1", "-p", "" + node(server).port())));
+    }
+
+    @Override
+    public void start(Machine machine, boolean isInGroup) throws IOException {
+        if (!nodes.containsKey(machine)) {
+            Node node = testbed.add(program, Presets.group(Presets.NEVER_MILLIS, Presets.patient(1)))
+                    .with(
+                            "--group-share-settings",
+                            "yes",
+                            "--cluster-manual-failover-timeout",
+                            "" + Await.PATIENCE_MILLIS);
+            node.directory(machine.data()).withFile(machine.configFile()).logInAs(Machine.ADMIN, Machine.ADMIN);
+            nodes.put(machine, node);
+        }
+        Node node = node(machine).program(program);
+        if (isInGroup) {
+            node.start();
+        } else {
+            node.start("--group-enabled", "no", "--group-share-settings", "no", "--min-replicas-to-ack", "0");
+            if (node.info().contains("quorum_waits_for")) {
+                node.text("QUORUM", "FORCE");
+            }
+        }
+    }
+
+    @Override
+    public void stop(Machine machine) throws IOException {
+        node(machine).stop();
+    }
+
+    @Override
+    public void createGroup() throws IOException {
+        tool(Stream.concat(Stream.of("group", "create"), running().stream().map(Node::address)));
+        settle();
+    }
+
+    @Override
+    public void remove(Machine machine) throws IOException {
+        tool(primary(), "group", "remove", node(machine));
+    }
+
+    @Override
+    public void handOver(Machine successor) throws IOException {
+        tool(successor, "group", "handover", "--to", node(successor));
+        settle();
+    }
+
+    @Override
+    public Machine primary() throws IOException {
+        Node primary = running().awaitOne("a primary", Node::isPrimary);
+        return nodes.keySet().stream()
+                .filter(machine -> node(machine) == primary)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** A shared change follows the primary's pending edits, and a later offset implies it. */
+    @Override
+    public void settle() throws IOException {
+        int replicas = running().size() - 1;
+        if (replicas > 0) {
+            Node primary = node(primary());
+            primary.awaitInfo("counting_replicas:" + replicas, "quorum_state:ok");
+            primary.text("CONFIG", "SET", "hz", 10);
+            running().awaitInSync(replicas);
+            for (Node replica : running().without(primary)) {
+                replica.awaitInfo("apply_lag_bytes:0");
+            }
+        }
+    }
+
+    @Override
+    public String reply(Machine machine, String command) throws IOException {
+        return node(machine).reply((Object[]) command.split(" ", -1));
+    }
+
+    @Override
+    public boolean admits(Machine machine, String user, String password) throws IOException {
+        return node(machine).reply("AUTH", user, password).equals("OK");
+    }
+
+    @Override
+    public String address(Machine machine) {
+        return "127.0.0.1 " + node(machine).port();
+    }
+
+    @Override
+    public void backUp(Machine machine) {
+        tool(machine, "backup", "take", backup);
+    }
+
+    @Override
+    public void restore(Machine machine) {
+        CommandRun.of("backup", "restore", backup, machine.data()).exited(0);
+    }
+}

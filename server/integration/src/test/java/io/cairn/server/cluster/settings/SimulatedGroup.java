@@ -1,0 +1,158 @@
+package io.cairn.server.cluster.settings;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.cairn.server.command.CommandException;
+import io.cairn.server.config.Directives;
+import io.cairn.server.persistence.RestoreMark;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * {@link SimulatedMember}s whose documents and keys are copied from the primary by {@link #settle}. The replication module
+ * simulates how that happens under faults. The keys of a node are a text file in its directory.
+ */
+final class SimulatedGroup implements Deployment, AutoCloseable {
+    private final Map<Machine, SimulatedMember> running = new LinkedHashMap<>();
+    private Machine primary;
+    private String archivedSettings;
+    private List<String> archivedKeys;
+
+    private static boolean hasJoined(Machine machine) {
+        return Files.exists(machine.data().resolve("group.conf"));
+    }
+
+    private static List<String> keys(Machine machine) throws IOException {
+        Path file = machine.data().resolve("keys");
+        return Files.exists(file) ? Files.readAllLines(file) : List.of();
+    }
+
+    private static void keys(Machine machine, List<String> keys) throws IOException {
+        if (!keys.equals(keys(machine))) {
+            Files.write(machine.data().resolve("keys"), keys);
+        }
+    }
+
+    @Override
+    public void start(Machine machine, boolean isInGroup) throws IOException {
+        SimulatedMember member = new SimulatedMember(machine, isInGroup);
+        assertNull(running.put(machine, member));
+        member.configuration.hasJoinedGroup(() -> hasJoined(machine));
+        if (!hasJoined(machine)
+                && !member.configuration.text(Directives.REPLICAOF).isEmpty()) {
+            keys(machine, List.of()); // a full resync from an empty node
+        }
+    }
+
+    @Override
+    public void stop(Machine machine) {
+        running.remove(machine).close();
+    }
+
+    @Override
+    public void createGroup() throws IOException {
+        if (running.keySet().stream().noneMatch(SimulatedGroup::hasJoined)) {
+            primary = running.keySet().iterator().next();
+            for (Machine machine : running.keySet()) {
+                primary = keys(machine).isEmpty() ? primary : machine;
+            }
+        }
+        for (Machine machine : running.keySet()) {
+            Files.writeString(machine.data().resolve("group.conf"), "");
+        }
+        settle();
+    }
+
+    @Override
+    public void remove(Machine machine) {
+        assertFalse(running.containsKey(machine));
+    }
+
+    @Override
+    public void handOver(Machine successor) throws IOException {
+        settle();
+        primary = successor;
+        settle();
+    }
+
+    @Override
+    public Machine primary() {
+        return primary;
+    }
+
+    @Override
+    public void settle() throws IOException {
+        if (!hasJoined(primary)) {
+            return;
+        }
+        String text = running.get(primary).lead();
+        for (Machine machine : running.keySet()) {
+            SimulatedMember member = running.get(machine);
+            member.configuration.note(Directives.REPLICAOF, machine.equals(primary) ? "" : address(primary));
+            if (!machine.equals(primary)) {
+                member.receive(text);
+                keys(machine, keys(primary));
+            }
+        }
+    }
+
+    @Override
+    public String reply(Machine machine, String command) throws IOException {
+        List<String> words = List.of(command.split(" ", -1));
+        if (words.get(0).equals("KEYS")) {
+            return keys(machine).toString();
+        }
+        if (words.get(0).equals("SET")) {
+            keys(
+                    machine,
+                    Stream.concat(keys(machine).stream(), Stream.of(words.get(1)))
+                            .toList());
+            return "OK";
+        }
+        try {
+            return running.get(machine).reply(words, machine.equals(primary));
+        } catch (CommandException e) {
+            return e.getMessage();
+        }
+    }
+
+    @Override
+    public boolean admits(Machine machine, String user, String password) {
+        return running.get(machine).admits(user, password);
+    }
+
+    /** The names that health would report as {@code settings_conflict}. */
+    String conflicts(Machine machine) {
+        return SettingSources.names(running.get(machine).settings.baselines.conflicts());
+    }
+
+    @Override
+    public String address(Machine machine) {
+        return "127.0.0.1 0";
+    }
+
+    @Override
+    public void backUp(Machine machine) throws IOException {
+        archivedSettings = running.get(machine).settings.archiveText();
+        archivedKeys = keys(machine);
+    }
+
+    @Override
+    public void restore(Machine machine) throws IOException {
+        Files.createDirectories(machine.data());
+        new RestoreMark(machine.data()).create();
+        Files.writeString(machine.settingsFile(), archivedSettings);
+        keys(machine, archivedKeys);
+    }
+
+    @Override
+    public void close() {
+        running.values().forEach(SimulatedMember::close);
+    }
+}
