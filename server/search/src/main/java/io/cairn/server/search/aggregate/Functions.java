@@ -72,7 +72,7 @@ final class Functions {
             case "year" -> ofTime(OffsetDateTime::getYear);
             case "timefmt" ->
                 taking(1, 2, row -> Times.format(Values.operand(arguments.get(0).of(row)), textOr("%FT%TZ", 1, row)));
-            case "parsetime" -> taking(2, 2, row -> Times.parse(text(0, row), text(1, row)));
+            case "parsetime" -> taking(2, 2, row -> Strptime.parse(text(0, row), text(1, row)));
             default -> throw SearchErrors.unsupported("the function " + name);
         };
     }

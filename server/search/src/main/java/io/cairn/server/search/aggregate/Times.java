@@ -1,11 +1,8 @@
 package io.cairn.server.search.aggregate;
 
 import io.cairn.server.search.schema.SearchErrors;
-import java.text.ParsePosition;
-import java.time.DateTimeException;
 import java.time.DayOfWeek;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
@@ -13,13 +10,12 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.SignStyle;
 import java.time.temporal.ChronoField;
 import java.time.temporal.IsoFields;
-import java.time.temporal.TemporalAccessor;
 import java.time.temporal.WeekFields;
 import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Formats and parses Unix times like strftime and strptime of C, in UTC and in English. */
+/** Formats Unix times like strftime of C, in UTC and in English. */
 final class Times {
     private static final int MAX_FORMAT_BYTES = 1024;
 
@@ -41,75 +37,56 @@ final class Times {
     /** Returns null for a number that is no time, and for an empty format. */
     static @Nullable String format(double seconds, String format) {
         OffsetDateTime time = of(seconds);
-        return time == null || format.isEmpty()
-                ? null
-                : formatter(format, false).format(time);
+        return time == null || format.isEmpty() ? null : formatter(format).format(time);
     }
 
-    /** Returns null unless the text begins with a time in the format. As in Redis, an offset from UTC is ignored. */
-    static @Nullable Double parse(String text, String format) {
-        try {
-            TemporalAccessor parsed = formatter(format, true).parseUnresolved(text, new ParsePosition(0));
-            return parsed == null ? null : (Double) (double) seconds(parsed);
-        } catch (DateTimeException outOfRange) {
-            return null;
-        }
-    }
-
-    /** Absent fields have the defaults of C, in which day 0 is the last one of the previous month. */
-    private static long seconds(TemporalAccessor parsed) {
-        if (parsed.isSupported(ChronoField.INSTANT_SECONDS)) {
-            return parsed.getLong(ChronoField.INSTANT_SECONDS);
-        }
-        LocalDate month =
-                LocalDate.of(get(parsed, ChronoField.YEAR, 1900), get(parsed, ChronoField.MONTH_OF_YEAR, 1), 1);
-        LocalDate day = parsed.isSupported(ChronoField.DAY_OF_YEAR)
-                ? month.withDayOfYear(get(parsed, ChronoField.DAY_OF_YEAR, 1))
-                : month.plusDays(get(parsed, ChronoField.DAY_OF_MONTH, 0) - 1L);
-        int hour = get(parsed, ChronoField.CLOCK_HOUR_OF_AMPM, 0) % 12 + 12 * get(parsed, ChronoField.AMPM_OF_DAY, 0);
-        return day.atTime(
-                        get(parsed, ChronoField.HOUR_OF_DAY, hour),
-                        get(parsed, ChronoField.MINUTE_OF_HOUR, 0),
-                        get(parsed, ChronoField.SECOND_OF_MINUTE, 0))
-                .toEpochSecond(ZoneOffset.UTC);
-    }
-
-    private static int get(TemporalAccessor parsed, ChronoField field, int absent) {
-        return parsed.isSupported(field) ? field.checkValidIntValue(parsed.getLong(field)) : absent;
-    }
-
-    private static DateTimeFormatter formatter(String format, boolean parses) {
+    static void requireShort(String format) {
         if (format.length() > MAX_FORMAT_BYTES) {
             throw SearchErrors.of("A time format is limited to " + MAX_FORMAT_BYTES + " bytes");
         }
-        DateTimeFormatterBuilder builder =
-                new DateTimeFormatterBuilder().parseCaseInsensitive().parseLenient();
-        append(builder, format, parses);
+    }
+
+    /** Returns the format that a conversion abbreviates, or null. */
+    static @Nullable String expansion(char conversion) {
+        return switch (conversion) {
+            case 'c' -> "%a %b %e %T %Y";
+            case 'D', 'x' -> "%m/%d/%y";
+            case 'F' -> "%Y-%m-%d";
+            case 'r' -> "%I:%M:%S %p";
+            case 'R' -> "%H:%M";
+            case 'T', 'X' -> "%H:%M:%S";
+            case 'n' -> "\n";
+            case 't' -> "\t";
+            default -> null;
+        };
+    }
+
+    private static DateTimeFormatter formatter(String format) {
+        requireShort(format);
+        DateTimeFormatterBuilder builder = new DateTimeFormatterBuilder();
+        append(builder, format);
         return builder.toFormatter(Locale.US);
     }
 
-    private static void append(DateTimeFormatterBuilder to, String format, boolean parses) {
+    private static void append(DateTimeFormatterBuilder to, String format) {
         for (int at = 0; at < format.length(); ) {
             char c = format.charAt(at++);
             if (c == '%' && at < format.length()) {
-                appendConversion(to, format.charAt(at++), parses);
+                appendConversion(to, format.charAt(at++));
             } else {
                 to.appendLiteral(c);
             }
         }
     }
 
-    private static void appendConversion(DateTimeFormatterBuilder to, char conversion, boolean parses) {
-        if (parses && "GUVW".indexOf(conversion) >= 0) {
-            throw SearchErrors.unsupported("parsing the time format %" + conversion);
+    private static void appendConversion(DateTimeFormatterBuilder to, char conversion) {
+        String expansion = expansion(conversion);
+        if (expansion != null) {
+            append(to, expansion);
+            return;
         }
         switch (conversion) {
-            case 'Y' ->
-                to.appendValue(
-                        ChronoField.YEAR,
-                        parses ? 4 : 1,
-                        parses ? 4 : 10,
-                        parses ? SignStyle.NOT_NEGATIVE : SignStyle.NORMAL);
+            case 'Y' -> to.appendValue(ChronoField.YEAR, 1, 10, SignStyle.NORMAL);
             case 'y' -> to.appendValueReduced(ChronoField.YEAR, 2, 2, 1969);
             case 'G' -> to.appendValue(IsoFields.WEEK_BASED_YEAR);
             case 'm' -> to.appendPattern("MM");
@@ -133,16 +110,8 @@ final class Times {
             case 'M' -> to.appendPattern("mm");
             case 'S' -> to.appendPattern("ss");
             case 's' -> to.appendValue(ChronoField.INSTANT_SECONDS);
-            case 'z' -> to.appendOffset(parses ? "+HH" : "+HHMM", parses ? "Z" : "+0000");
-            case 'Z' -> to.appendPattern(parses ? "['GMT']['UTC']" : "'GMT'");
-            case 'c' -> append(to, "%a %b %e %T %Y", parses);
-            case 'D', 'x' -> append(to, "%m/%d/%y", parses);
-            case 'F' -> append(to, "%Y-%m-%d", parses);
-            case 'r' -> append(to, "%I:%M:%S %p", parses);
-            case 'R' -> append(to, "%H:%M", parses);
-            case 'T', 'X' -> append(to, "%H:%M:%S", parses);
-            case 'n' -> to.appendLiteral('\n');
-            case 't' -> to.appendLiteral('\t');
+            case 'z' -> to.appendLiteral("+0000");
+            case 'Z' -> to.appendLiteral("GMT");
             case '%' -> to.appendLiteral('%');
             default -> throw SearchErrors.unsupported("the time format %" + conversion);
         }

@@ -1,0 +1,24 @@
+package io.cairn.server.search.aggregate;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+/** Compares the parser with the results that {@code record-strptime.py} records from glibc. */
+final class StrptimeTest {
+    @Test
+    void agreesWithGlibc() throws IOException {
+        try (InputStream in = StrptimeTest.class.getResourceAsStream("strptime.txt")) {
+            new String(in.readAllBytes(), StandardCharsets.US_ASCII).lines().forEach(line -> {
+                String[] parts = line.split("\\|", -1);
+                assertEquals(
+                        parts[2].equals("null") ? null : Double.valueOf(parts[2]),
+                        Strptime.parse(parts[1], parts[0]),
+                        line);
+            });
+        }
+    }
+}
