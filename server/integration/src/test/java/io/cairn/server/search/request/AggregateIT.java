@@ -113,4 +113,22 @@ final class AggregateIT {
         s.server.scheduler().runRound("search-upkeep");
         assertTrue(s.info("other", "cursor_stats").toString().contains("global_total, 0"));
     }
+
+    @Test
+    void aCursorOutlivesTheFilesOfAnAlteredIndex() throws IOException {
+        s.fill(8, n -> words("HSET ? kind a", "k" + n));
+        s.awaitFiles("i");
+        List<String> rows = new ArrayList<>();
+        long id = collect(s.call("FT.AGGREGATE i @kind:{a} WITHCURSOR COUNT 2 LOAD 1 __key"), rows);
+        for (String field : List.of("first", "second")) {
+            s.succeed("FT.ALTER i SCHEMA ADD ? TAG", field);
+            s.awaitFiles("i");
+            s.server.scheduler().runRound("search-upkeep");
+            s.server.awaitIdle();
+            assertEquals(id, collect(s.call("FT.CURSOR READ i ?", id), rows));
+        }
+        assertEquals(List.of("k0", "k1", "k2", "k3", "k4", "k5"), rows);
+        fill();
+        assertEquals("-Cursor not found, id: " + id, s.text("FT.CURSOR READ i ?", id));
+    }
 }

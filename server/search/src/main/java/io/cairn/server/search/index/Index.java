@@ -60,6 +60,7 @@ public final class Index {
     private volatile @Nullable String problem;
     private volatile @Nullable Throwable reported;
     private volatile @Nullable Index predecessor;
+    private volatile @Nullable Index successor;
     private volatile long closedNanos;
     private volatile boolean needsRebuild;
     private volatile boolean isSuperseded;
@@ -173,6 +174,7 @@ public final class Index {
         Index earlier = former.predecessor;
         Index serving = earlier == null || former.state() == State.READY ? former : earlier;
         serving.superseded();
+        former.successor = this;
         predecessor = serving;
         isLoading = former.isLoading;
     }
@@ -253,6 +255,17 @@ public final class Index {
     public @Nullable Index predecessor() {
         Index former = predecessor;
         return former == null || former.isDropped || former.problem != null || isSearchable() ? null : former;
+    }
+
+    /** Returns whether the index is dropped, and no altered one continues it. */
+    public boolean isRemoved() {
+        // A successor is set before the index is dropped, so it is read afterwards.
+        for (Index index = this; index != null; index = index.successor) {
+            if (!index.isDropped) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Returns this index and its predecessor, if it still has one. */

@@ -85,7 +85,7 @@ final class Cursors {
         if (cursor == null
                 || cursor.isBusy
                 || hasExpired(cursor)
-                || !cursor.definition.equals(definition.withoutAliases())) {
+                || !definition.withoutAliases().history().contains(cursor.definition)) {
             return null;
         }
         cursor.isBusy = true;
@@ -119,7 +119,7 @@ final class Cursors {
     private boolean hasExpired(Cursor cursor) {
         long idleMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - cursor.usedNanos);
         return idleMillis > cursor.aggregation.plan().maxIdleMillis()
-                || (cursor.index != null && cursor.index.isDropped());
+                || (cursor.index != null && cursor.index.isRemoved());
     }
 
     void closeIdle(Predicate<Cursor> isSelected) {
