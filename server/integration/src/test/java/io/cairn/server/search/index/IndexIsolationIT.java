@@ -216,4 +216,28 @@ final class IndexIsolationIT {
         }
         docs.assertBuilds(1);
     }
+
+    @Test
+    void onlyIndexedBytesFillTheBacklog() throws IOException {
+        Docs docs = start().create();
+        docs.line("FT.CREATE steps ON JSON PREFIX 1 step: SCHEMA $.thread AS thread TAG");
+        docs.awaitIndexed();
+        assertFalse(healthAfterLargeDocuments(docs, "state").contains("code=index_backlog"));
+        assertContains("code=index_backlog", healthAfterLargeDocuments(docs, "thread"));
+    }
+
+    /** Lets the indexer see some documents with one long member, and then writes many while it is held. */
+    private String healthAfterLargeDocuments(Docs docs, String member) throws IOException {
+        String script = "for i = 1, ARGV[1] do redis.call('JSON.SET', 'step:' .. i, '$', ARGV[2]) end return 0";
+        String document = "{\"" + member + "\":\"" + "x".repeat(100_000) + "\"}";
+        docs.text("EVAL", script, 0, 30, document);
+        docs.scheduler().awaitIdle(Docs.INDEXER);
+        TaskScheduler.Hold indexer = docs.scheduler().hold(Docs.INDEXER);
+        docs.text("EVAL", script, 0, 90, document);
+        clock.advance(60_000);
+        String health = docs.text("INFO", "health");
+        indexer.close();
+        docs.scheduler().awaitIdle(Docs.INDEXER);
+        return health;
+    }
 }

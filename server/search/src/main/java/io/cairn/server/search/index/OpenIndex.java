@@ -263,6 +263,7 @@ final class OpenIndex implements Closeable {
                     files.put(document, difference == Difference.NOT_STORED);
                 }
                 indexed.add(document.key());
+                pending.indexedFraction().record(document);
                 bytes += document.heapBytes();
             }
         }

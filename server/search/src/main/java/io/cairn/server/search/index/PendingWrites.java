@@ -70,6 +70,7 @@ public final class PendingWrites {
     private final long layout;
     private final long firstOffset;
     private final Backlog backlog;
+    private final IndexedFraction indexedFraction = new IndexedFraction();
     private final Clock clock;
     private final Map<String, PendingWrite> byKey = new LinkedHashMap<>();
     private final PendingExpiries expiries = new PendingExpiries();
@@ -179,7 +180,11 @@ public final class PendingWrites {
                 expiries.add(key, change, offset, nanos);
             } else {
                 put(new PendingWrite(
-                        key, offset, nanos, effects.documentBytes(change, usualBytes), effect == Effect.DELETION));
+                        key,
+                        offset,
+                        nanos,
+                        effects.documentBytes(change, usualBytes, indexedFraction),
+                        effect == Effect.DELETION));
             }
             overflows = heapUsage() > 2;
         }
@@ -353,6 +358,10 @@ public final class PendingWrites {
         boolean needsHeap = heapUsage() >= 0.5 && expiries.heapBytes() >= keyBytes;
         return expiries.due(
                 clock, needsHeap || reader == null ? 0 : EXPIRY_PERIOD_NANOS * (1 + reader.maxDoc() / 1_000_000));
+    }
+
+    IndexedFraction indexedFraction() {
+        return indexedFraction;
     }
 
     /** Sets the average work of recent documents. */

@@ -135,17 +135,17 @@ final class WriteEffects {
      *
      * @param usualBytes that of recent documents, for a large value of which only a part was written
      */
-    long documentBytes(KeyChange change, long usualBytes) {
+    long documentBytes(KeyChange change, long usualBytes, IndexedFraction indexed) {
         byte[] after = ofIndexedType(change.after());
         if (after == null) {
             return Document.heapBytes(0, 0);
         }
         int fields = schema.fields().size();
         if (!MetaRow.inRows(after)) {
-            return Document.heapBytes(fields, SplitRow.payloadBytes(after));
+            return Document.heapBytes(fields, indexed.of(SplitRow.payloadBytes(after)));
         }
         long written = schema.isJson()
-                ? change.rows().changedBytes(MetaRow.version(after))
+                ? indexed.of(change.rows().changedBytes(MetaRow.version(after)))
                 : changedFields(after, change.rows()).asLongStream().sum();
         return Math.max(usualBytes, Document.heapBytes(fields, written));
     }

@@ -3,6 +3,8 @@ package io.cairn.server.search.schema;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.types.json.JsonType;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.MessageDigest;
@@ -38,6 +40,7 @@ public final class Document {
     private final long fieldsExpireAtMillis;
     private final long heapBytes;
     private final long valueBytes;
+    private final long storedBytes;
 
     /**
      * @param row the key's meta row, or null if it does not exist or has another type
@@ -58,12 +61,30 @@ public final class Document {
         this.expireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.expireAtMillis(row));
         this.fieldsExpireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.fieldsExpireAtMillis(row));
         this.valueBytes = valueBytes;
+        this.storedBytes = row == null || values == null ? 0 : lengthOf(schema, row);
         this.heapBytes = heapBytes(words.length, valueBytes) + key.length();
     }
 
     /** Estimates the heap of an analyzed document with that many fields and bytes of values. */
     public static long heapBytes(int fields, long valueBytes) {
         return (long) OVERHEAD_BYTES * (1 + fields) + TEXT_FACTOR * valueBytes;
+    }
+
+    private static long lengthOf(Schema schema, byte[] row) {
+        if (schema.isJson()) {
+            return JsonType.INSTANCE.bytes(row);
+        }
+        return MetaRow.inRows(row) ? 0 : SplitRow.payloadBytes(row);
+    }
+
+    /** Returns the length of the whole JSON document or packed hash. It is 0 for a hash in rows or an unindexed key. */
+    public long storedBytes() {
+        return storedBytes;
+    }
+
+    /** Returns the length of the indexed values. */
+    public long valueBytes() {
+        return valueBytes;
     }
 
     private static long orNever(long millis) {
