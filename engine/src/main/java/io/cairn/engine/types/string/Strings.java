@@ -49,6 +49,8 @@ public final class Strings {
     /** Bytes of a chunk. */
     public static final int CHUNK_BYTES = 8 << 10;
 
+    private static final byte[] ZERO_CHUNK = new byte[CHUNK_BYTES];
+
     /** Longest value in the embstr encoding. */
     private static final int EMBSTR_MAX_BYTES = 44;
 
@@ -135,12 +137,7 @@ public final class Strings {
     }
 
     private static boolean isZero(byte[] chunk) {
-        for (byte b : chunk) {
-            if (b != 0) {
-                return false;
-            }
-        }
-        return true;
+        return Arrays.equals(chunk, 0, chunk.length, ZERO_CHUNK, 0, chunk.length);
     }
 
     /** Returns the meta row of the same inline value with the raw encoding. Chunked values are always raw. */

@@ -18,68 +18,18 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 enum BitOperation {
-    AND {
-        @Override
-        int combine(int one, int other) {
-            return one & other;
-        }
-    },
-    OR {
-        @Override
-        int combine(int one, int other) {
-            return one | other;
-        }
-    },
-    XOR {
-        @Override
-        int combine(int one, int other) {
-            return one ^ other;
-        }
-    },
-    NOT {
-        @Override
-        int combine(int one, int other) {
-            return ~one;
-        }
-    },
+    AND,
+    OR,
+    XOR,
+    NOT,
     /** Bits set in the first value and in no other. */
-    DIFF {
-        @Override
-        int combine(int one, int other) {
-            return one & ~other;
-        }
-    },
+    DIFF,
     /** Bits set in any other value but not in the first. */
-    DIFF1 {
-        @Override
-        int combine(int one, int other) {
-            return ~one & other;
-        }
-
-        @Override
-        boolean joinsOthersFirst() {
-            return true;
-        }
-    },
+    DIFF1,
     /** Bits set in the first value and in any other. */
-    ANDOR {
-        @Override
-        int combine(int one, int other) {
-            return one & other;
-        }
-
-        @Override
-        boolean joinsOthersFirst() {
-            return true;
-        }
-    },
+    ANDOR,
     /** Bits set in exactly one value. */
-    ONE {
-        @Override
-        int combine(int one, int other) {
-            throw new IllegalStateException("ONE cannot be computed pairwise");
-        }
-    };
+    ONE;
 
     private static final int FIRST_SOURCE = 3;
     private static final int LOGGED_BYTES = 1 << 20;
@@ -89,11 +39,9 @@ enum BitOperation {
 
     private final String word = name().toLowerCase(Locale.ROOT);
 
-    abstract int combine(int one, int other);
-
     /** Whether the first value is combined with the OR of all others. */
-    boolean joinsOthersFirst() {
-        return false;
+    private boolean joinsOthersFirst() {
+        return this == DIFF1 || this == ANDOR;
     }
 
     static Reply bitop(Call call) {
@@ -191,9 +139,40 @@ enum BitOperation {
         return first;
     }
 
-    private void combineInto(byte[] part, byte[] other) {
-        for (int i = 0; i < part.length; i++) {
-            part[i] = (byte) combine(part[i], other[i]);
+    /** Each operator has its own loop, which the compiler can vectorize. */
+    void combineInto(byte[] part, byte[] other) {
+        switch (this) {
+            case AND, ANDOR -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] &= other[i];
+                }
+            }
+            case OR -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] |= other[i];
+                }
+            }
+            case XOR -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] ^= other[i];
+                }
+            }
+            case NOT -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] = (byte) ~part[i];
+                }
+            }
+            case DIFF -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] &= (byte) ~other[i];
+                }
+            }
+            case DIFF1 -> {
+                for (int i = 0; i < part.length; i++) {
+                    part[i] = (byte) (~part[i] & other[i]);
+                }
+            }
+            case ONE -> throw new IllegalStateException("ONE cannot be computed pairwise");
         }
     }
 }

@@ -17,7 +17,7 @@ import java.nio.ByteOrder;
  * <p><i>Immutable.</i>
  */
 record BitSearch(long first, long last) {
-    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
+    private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
     private static final Reply NOT_FOUND = Reply.integer(-1);
 
     static Reply bitcount(Call call) {
@@ -107,10 +107,10 @@ record BitSearch(long first, long last) {
         return 0xFF << (7 - (int) (last & 7));
     }
 
-    private static long ones(byte[] bytes, int from, int to) {
+    static long ones(byte[] bytes, int from, int to) {
         long ones = 0;
         int at = from;
-        for (; at + Long.BYTES <= to; at += Long.BYTES) {
+        for (int end = to - (to - from) % Long.BYTES; at < end; at += Long.BYTES) {
             ones += Long.bitCount((long) LONGS.get(bytes, at));
         }
         for (; at < to; at++) {
