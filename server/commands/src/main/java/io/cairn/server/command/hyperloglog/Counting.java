@@ -69,16 +69,7 @@ final class Counting {
         Registers union = union(call, 1);
         byte[] row = call.batch().write(call.db(), call.arg(1));
         Sketch sketch = row == null ? Sketch.empty() : stored(call.batch(), row);
-        if (union.sawDense()) {
-            sketch.makeDense();
-        }
-        long sparseMaxBytes = call.batch().limits().hllSparseMaxBytes();
-        for (int register = 0; register < Sketch.REGISTERS; register++) {
-            int value = union.value(register);
-            if (value > 0) {
-                sketch.raise(register, value, sparseMaxBytes);
-            }
-        }
+        sketch.raiseTo(union, call.batch().limits().hllSparseMaxBytes());
         sketch.forgetEstimate();
         store(call, 1, row, sketch);
         call.notify(Event.STRING, "pfadd", call.arg(1));

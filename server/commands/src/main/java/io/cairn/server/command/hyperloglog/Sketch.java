@@ -166,11 +166,9 @@ final class Sketch {
         if (!isDense()) {
             return new SparseRegisters(bytes).histogram();
         }
-        int[] histogram = new int[VALUES];
-        for (int register = 0; register < REGISTERS; register++) {
-            histogram[dense(register)]++;
-        }
-        return histogram;
+        Registers registers = new Registers();
+        registers.mergeDense(bytes);
+        return registers.histogram();
     }
 
     /** Merges these registers into a union by taking the maximum of each. */
@@ -179,9 +177,24 @@ final class Sketch {
             new SparseRegisters(bytes).each(union::raise);
             return;
         }
-        union.mergedDense();
-        for (int register = 0; register < REGISTERS; register++) {
-            union.raise(register, dense(register));
+        union.mergeDense(bytes);
+    }
+
+    /** Raises all registers to those of a union, into which this sketch may be merged in turn. */
+    void raiseTo(Registers union, long sparseMaxBytes) {
+        if (union.sawDense()) {
+            makeDense();
+        }
+        // The runs of a sparse sketch, and whether it stays sparse, depend on the order of the changes.
+        for (int register = 0; register < REGISTERS && !isDense(); register++) {
+            int value = union.value(register);
+            if (value > 0) {
+                raise(register, value, sparseMaxBytes);
+            }
+        }
+        if (isDense()) {
+            union.mergeDense(bytes);
+            union.writeDense(bytes);
         }
     }
 }
