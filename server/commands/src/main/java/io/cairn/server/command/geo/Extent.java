@@ -19,11 +19,11 @@ record Extent(boolean circle, double width, double height, double unitMeters) im
     @Override
     public boolean contains(Point center, Point point) {
         if (circle) {
-            return !(center.metersTo(point) > width * unitMeters);
+            return center.isWithin(width * unitMeters, point);
         }
         Point sameLatitude = new Point(center.longitude(), point.latitude());
         return !(point.metersAlongMeridian(center) > height * unitMeters / 2)
-                && !(point.metersTo(sameLatitude) > width * unitMeters / 2);
+                && point.isWithin(width * unitMeters / 2, sameLatitude);
     }
 
     @Override

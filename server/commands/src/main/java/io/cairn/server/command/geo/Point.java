@@ -24,6 +24,9 @@ record Point(double longitude, double latitude) {
     private static final byte[] ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz".getBytes(StandardCharsets.US_ASCII);
     private static final double TWO_TO_63 = 0x1p63;
 
+    /** The relative error that {@link #isWithin} allows for. That of {@link Math} is about a million times smaller. */
+    private static final double TOLERANCE = 1e-9;
+
     /** Whether the point can be encoded as a score. */
     boolean isValid() {
         return Math.abs(longitude) <= MAX_LONGITUDE && Math.abs(latitude) <= MAX_LATITUDE;
@@ -74,6 +77,23 @@ record Point(double longitude, double latitude) {
         double a = u * u + Trigonometry.cos(from) * Trigonometry.cos(to) * v * v;
         // For antipodes, rounding may exceed 1, where the arcsine is undefined.
         return 2.0 * EARTH_RADIUS_METERS * Trigonometry.asin(Math.sqrt(Math.min(1, a)));
+    }
+
+    /** Whether {@link #metersTo} does not exceed a limit. Only a point near the limit needs its exact trigonometry. */
+    boolean isWithin(double meters, Point other) {
+        // In this range, the haversine neither underflows nor flattens out.
+        if (meters >= 1 && meters <= 2 * EARTH_RADIUS_METERS) {
+            double from = radians(latitude);
+            double to = radians(other.latitude);
+            double u = Math.sin((to - from) / 2);
+            double v = Math.sin((radians(other.longitude) - radians(longitude)) / 2);
+            double limit = Math.sin(meters / (2 * EARTH_RADIUS_METERS));
+            double ratio = (u * u + Math.cos(from) * Math.cos(to) * v * v) / (limit * limit);
+            if (Math.abs(ratio - 1) > TOLERANCE && isValid() && other.isValid()) {
+                return ratio < 1;
+            }
+        }
+        return !(metersTo(other) > meters);
     }
 
     /** Distance between the two latitudes. */
