@@ -17,6 +17,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * It picks a random index below {@link #WINDOW_MAX} and takes the element at that index in the window, if there is one.
  * A window with n elements is therefore accepted with probability n / {@link #WINDOW_MAX}. Every element lies in
  * equally many windows, so gaps between hashes cause no bias. A window with more elements (one in a million) is always
- * accepted.
+ * accepted. A draw that hits an expired field is repeated.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -42,6 +43,9 @@ public final class RandomElements {
     /** The cost of a draw from rows that are in memory, in scanned rows. */
     private static final int COST_IN_MEMORY = 5;
 
+    /** The factor for both costs if up to half of the fields have expired: two draws, each with a lookup of its expiry. */
+    private static final int EXPIRED_COST_FACTOR = 4;
+
     /** This many consecutive rejections mean that the hashes are far from uniform, as with adversarial members. */
     private static final int REJECTIONS_MAX = 256;
 
@@ -51,6 +55,7 @@ public final class RandomElements {
     private final CommandBatch batch;
     private final byte[] row;
     private final long size;
+    private final long storedSize; // includes expired fields
     private final MemberType type;
     private final RandomGenerator random;
 
@@ -59,6 +64,7 @@ public final class RandomElements {
         this.row = row;
         this.type = (MemberType) DataTypes.of(row);
         this.size = type.visible(batch, row);
+        this.storedSize = type.count(row);
         this.random = random;
         batch.rows().endDryRun(); // the command will draw other elements
     }
@@ -75,9 +81,20 @@ public final class RandomElements {
 
     /** Draws one element. */
     public Element one() {
-        if (isWorthReadingAll(1)) {
-            return at(random.nextLong(size));
+        return isWorthReadingAll(1) ? at(random.nextLong(size)) : visible(this::oneStored);
+    }
+
+    private Element visible(Supplier<Element> draw) {
+        for (int rejections = 0; rejections < REJECTIONS_MAX; rejections++) {
+            Element drawn = draw.get();
+            if (size == storedSize || type.isVisible(batch, row, drawn)) {
+                return drawn;
+            }
         }
+        return at(random.nextLong(size));
+    }
+
+    private Element oneStored() {
         Element known = drawFromMemory();
         if (known != null) {
             return known;
@@ -90,8 +107,8 @@ public final class RandomElements {
     /** Draws one element if all rows are in memory, and returns null otherwise. */
     private @Nullable Element drawFromMemory() {
         long version = MetaRow.version(row);
-        RowCursor.Pick known =
-                batch.rows().random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), size, random);
+        RowCursor.Pick known = batch.rows()
+                .random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), storedSize, random);
         return known == null ? null : element(known);
     }
 
@@ -128,7 +145,7 @@ public final class RandomElements {
         List<Element> drawn = new ArrayList<>();
         try (RowCursor cursor = ElementRows.cursor(batch, row)) {
             while (drawn.size() < count) {
-                Element element = next(cursor);
+                Element element = visible(() -> next(cursor));
                 if (isAccepted.test(element)) {
                     drawn.add(reserved(heap, element));
                 }
@@ -145,10 +162,11 @@ public final class RandomElements {
     }
 
     private boolean isWorthReadingAll(long draws) {
-        if (!MetaRow.inRows(row) || size < type.count(row)) {
+        if (!MetaRow.inRows(row) || 2 * size < storedSize) {
             return true;
         }
-        return draws >= size / COST && (draws >= size / COST_IN_MEMORY || drawFromMemory() == null);
+        long weighted = size < storedSize ? EXPIRED_COST_FACTOR * draws : draws;
+        return weighted >= size / COST && (weighted >= size / COST_IN_MEMORY || drawFromMemory() == null);
     }
 
     private List<Element> all() {
@@ -211,7 +229,7 @@ public final class RandomElements {
     }
 
     private Element draw(RowCursor cursor) {
-        long width = Math.max(1, ElementRows.HASHES / size * MEAN);
+        long width = Math.max(1, ElementRows.HASHES / storedSize * MEAN);
         for (int rejections = 0; rejections < REJECTIONS_MAX; rejections++) {
             Element drawn = tryWindow(cursor, random.nextLong(ElementRows.HASHES), width);
             if (drawn != null) {

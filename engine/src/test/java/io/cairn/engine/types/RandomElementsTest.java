@@ -92,6 +92,33 @@ class RandomElementsTest {
         }
     }
 
+    @Test
+    void samplesAFewUncommittedMembersAsOftenAsStoredOnes() {
+        try (Workbench bench = new Workbench(new MemoryRowStore(), Limits.DEFAULT)) {
+            fill(bench, MEMBERS);
+            SetEdit other = Sets.edit(bench.batch, 0, bytes("other"), bench.row(bytes("other")));
+            for (int i = 0; i < 200; i++) {
+                other.add(bytes("unrelated" + i));
+            }
+            other.store();
+            SetEdit set = Sets.edit(bench.batch, 0, KEY, bench.row(KEY));
+            for (int i = 0; i < 200; i++) {
+                set.take(bytes("member" + i));
+            }
+            for (int i = 100; i < 200; i++) {
+                set.add(bytes("member" + i));
+                set.add(bytes("member" + (MEMBERS + i - 100)));
+            }
+            set.store();
+            Random random = new Random(24);
+            long version = MetaRow.version(row(bench));
+            assertNotNull(bench.batch
+                    .rows()
+                    .random(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), MEMBERS, random));
+            assertEven(bench, row(bench), 100, MEMBERS + 100, random);
+        }
+    }
+
     private static byte[] row(Workbench bench) {
         byte[] row = bench.row(KEY);
         if (row == null) {

@@ -214,6 +214,9 @@ public final class RowAccess {
         return rows.random(
                 family,
                 from,
+                to,
+                count,
+                random,
                 wanted -> access.keyspace()
                         .store()
                         .random(family, from, to, count, wanted, access.readOptions(), random));

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,9 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     private static final int INITIAL = 64;
     private static final int DRAWS_MAX = 16;
     private static final int[] NO_LENGTHS = new int[0];
+
+    /** The most changes that a draw scans on average. */
+    private static final int SCANNED_PER_DRAW_MAX = 256;
 
     /** Up to this many cursors per batch, scanning is cheaper than sorting all rows. */
     private static final int CURSORS_WITHOUT_ORDER = 8;
@@ -58,11 +62,43 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     }
 
     /**
-     * Draws a uniformly random stored row that this batch has not deleted. Returns null if the store offers none, if
-     * most draws hit deleted rows, or if the batch has put rows.
+     * Draws a uniformly random row of a range as the batch sees it. Returns null if the store offers none, if most draws
+     * hit changed rows, or if the batch has too many changes to scan.
+     *
+     * @param count the exact number of rows in the range, as the batch sees it
      */
-    RowCursor.@Nullable Pick random(Supplier<RowCursor.@Nullable Pick> ofStore) {
-        for (int draws = 0; puts == 0 && draws < DRAWS_MAX; draws++) {
+    RowCursor.@Nullable Pick random(
+            byte[] from, byte[] to, long count, RandomGenerator random, Supplier<RowCursor.@Nullable Pick> ofStore) {
+        if (Math.min(puts, count) * changes.size() > SCANNED_PER_DRAW_MAX * count) {
+            return null;
+        }
+        // This draw comes first. If only the choice of a stored row could fail, the batch's own rows would be favoured.
+        RowCursor.Pick stored = randomUnchanged(ofStore);
+        if (stored == null || puts == 0) {
+            return stored;
+        }
+        long index = random.nextLong(count);
+        RowCursor.Pick own = index < puts ? putAt(index, from, to) : null;
+        return own == null ? stored : own;
+    }
+
+    /** Returns the row at an index among those that were put in a range, or null if there are too few. */
+    private RowCursor.@Nullable Pick putAt(long index, byte[] from, byte[] to) {
+        long left = index;
+        for (int i = 0; i < changes.size(); i++) {
+            if (changes.row(i) != RowChanges.DELETED && isWithin(changes.key(i), from, to) && left-- == 0) {
+                return new RowCursor.Pick(1, changes.key(i), changes.row(i));
+            }
+        }
+        return null;
+    }
+
+    private static boolean isWithin(byte[] key, byte[] from, byte[] to) {
+        return Arrays.compareUnsigned(key, from) >= 0 && Arrays.compareUnsigned(key, to) < 0;
+    }
+
+    private RowCursor.@Nullable Pick randomUnchanged(Supplier<RowCursor.@Nullable Pick> ofStore) {
+        for (int draws = 0; draws < DRAWS_MAX; draws++) {
             RowCursor.Pick drawn = ofStore.get();
             if (drawn == null || find(drawn.key()) == null) {
                 return drawn;

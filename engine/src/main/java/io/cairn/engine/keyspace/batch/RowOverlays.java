@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,8 +75,14 @@ final class RowOverlays {
      * A row drawn from a collection as the batch sees it; see {@link RowOverlay#random} and
      * {@link RandomRowBuffer#next}.
      */
-    RowCursor.@Nullable Pick random(Family family, byte[] from, IntFunction<List<RowCursor.Pick>> draw) {
-        return spill != null ? null : of(family).random(() -> drawn.next(from, draw));
+    RowCursor.@Nullable Pick random(
+            Family family,
+            byte[] from,
+            byte[] to,
+            long count,
+            RandomGenerator random,
+            IntFunction<List<RowCursor.Pick>> draw) {
+        return spill != null ? null : of(family).random(from, to, count, random, () -> drawn.next(from, draw));
     }
 
     boolean isEmpty() {

@@ -49,6 +49,11 @@ public enum HashType implements MemberType {
     }
 
     @Override
+    public boolean isVisible(CommandBatch batch, byte[] row, Element member) {
+        return !Hashes.isHidden(batch, row, member.member());
+    }
+
+    @Override
     public ElementCursor cursor(CommandBatch batch, byte[] row) {
         return Hashes.cursor(batch, row);
     }

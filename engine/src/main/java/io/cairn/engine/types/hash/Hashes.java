@@ -54,9 +54,7 @@ public final class Hashes {
         if (MetaRow.inRows(row)) {
             byte[] rowKey = ElementRows.key(MetaRow.version(row), field);
             byte[] value = batch.rows().get(Family.ROWS, rowKey);
-            return value == null || (hides(batch, row) && isDue(batch, expiry(batch, row, field)))
-                    ? null
-                    : ElementRows.own(rowKey, value);
+            return value == null || isHidden(batch, row, field) ? null : ElementRows.own(rowKey, value);
         }
         Packed packed = new Packed(row, MetaRow.payloadStart(row));
         int skipped = PackedFields.is(row) ? 1 : 0;
@@ -74,6 +72,11 @@ public final class Hashes {
             }
         }
         return null;
+    }
+
+    /** Returns whether an existing field has expired and must be hidden from reads. */
+    static boolean isHidden(CommandBatch batch, byte[] row, byte[] field) {
+        return hides(batch, row) && isDue(batch, expiry(batch, row, field));
     }
 
     private static boolean isDue(CommandBatch batch, long dueMillis) {

@@ -1,6 +1,7 @@
 package io.cairn.server.command;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.RowCursor;
@@ -16,6 +17,8 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks the number of rows read by commands that guarantee a limit. */
 class RowsReadTest {
@@ -71,6 +74,48 @@ class RowsReadTest {
             assertTrue(readsOf(node, "SCAN 0 COUNT 100000") >= 5000);
             assertTrue(readsOf(node, "SCAN 0 MATCH trail:* COUNT 100000") < 10, "reads: " + reads);
             assertTrue(readsOf(node, "KEYS trail:?") < 10, "reads: " + reads);
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 8000})
+    void drawsFieldsWithoutAScanIfSomeHaveExpired(int fields) throws IOException {
+        long[] now = {1};
+        try (Node node =
+                new Node(counted(RowStore.class, new MemoryRowStore()), directory, () -> now[0], new Random(1))) {
+            for (int i = 0; i < fields; i++) {
+                node.call("HSET", "hash", "live" + i, "1");
+            }
+            for (int i = 0; i < 50; i++) {
+                node.call("HSETEX", "hash", "PX", "10", "FIELDS", "1", "expired" + i, "1");
+            }
+            node.commit();
+            now[0] = 100;
+            for (int i = 0; i < 100; i++) {
+                for (String line : List.of("HRANDFIELD hash", "HRANDFIELD hash 5", "HRANDFIELD hash -5")) {
+                    assertTrue(readsOf(node, line) < 150, line + " reads " + reads);
+                    String reply = String.valueOf(node.call(line.split(" ")));
+                    assertTrue(reply.contains("live"), reply);
+                    assertFalse(reply.contains("expired"), reply);
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 8000})
+    void popsWithoutAScanFromASetThatTheBatchHasAddedTo(int members) throws IOException {
+        try (Node node = new Node(counted(RowStore.class, new MemoryRowStore()), directory, () -> 1, new Random(1))) {
+            for (int i = 0; i < members; i++) {
+                node.call("SADD", "set", "old" + i);
+            }
+            node.commit();
+            reads = 0;
+            for (int i = 0; i < 50; i++) {
+                node.call("SADD", "set", "new" + i);
+                node.call("SPOP", "set");
+            }
+            assertTrue(reads < 150, "reads: " + reads);
         }
     }
 }
