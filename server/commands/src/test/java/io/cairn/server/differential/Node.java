@@ -204,6 +204,9 @@ public final class Node implements Subject {
     private Reply runUnit(Command command, byte[][] args) {
         CommittableBatch.Mark mark = batch.mark();
         batch.beginUnit(command.is(Flag.WRITE));
+        if (batch.loadedKeys() == 0 && !batch.hasEffects()) {
+            batch.allowSpill(true);
+        }
         try {
             Call call = new Call(batch, db, args, client);
             Reply reply = handle(command, call);

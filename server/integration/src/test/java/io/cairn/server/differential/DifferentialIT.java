@@ -147,6 +147,9 @@ final class DifferentialIT {
 
     private Node node(String name, long seed) throws IOException {
         Path log = Files.createDirectory(directory.resolve(name));
-        return new Node(new MemoryRowStore(), log, System::currentTimeMillis, new Random(seed));
+        RowStore store = Long.getLong("cairn.spill.bytes") == null
+                ? new MemoryRowStore()
+                : RocksRowStore.open(directory.resolve(name + "-rows"), RocksOptions.small()); // only this one spills
+        return new Node(store, log, System::currentTimeMillis, new Random(seed));
     }
 }
