@@ -446,7 +446,7 @@ public final class CommandApplier {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
         } else if (!batch.context().primary()) {
-            batch.needs().limitUnit(spareBytes(), onChanges);
+            batch.needs().limitUnit(UnitHeap.MAX_BYTES, unitBytes, onChanges);
         }
         batch.allowSpill(false);
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;

@@ -25,7 +25,7 @@ public final class BatchNeeds {
     /** A large row is on the heap twice: as it was read, and as the part that the command extracts. */
     static final int ROW_COPIES = 2;
 
-    /** A primary with the same heap accepts up to this much more than the limit of a replayed unit, with reservations. */
+    /** A primary can grant its whole budget beside the arguments, so up to this much of them is left to reservations. */
     private static final long RESERVATION_SLACK_BYTES = 7 << 20;
 
     /** A key that must be locked before the command is retried. */
@@ -48,8 +48,9 @@ public final class BatchNeeds {
 
     private long coveredBytes = Long.MAX_VALUE; // changedBytes may grow to this before more is requested
     private long sharedBytes; // taken from the shared heap
-    private boolean isLimited; // the unit is replayed, and has the next two fields
+    private boolean isLimited; // the unit is replayed, and has the next three fields
     private long limitBytes; // of changedBytes and heapBytes together
+    private long slackBytes;
     private LongConsumer reserveReplayed = bytes -> {};
 
     BatchNeeds(CommandBatch batch) {
@@ -64,10 +65,12 @@ public final class BatchNeeds {
     /**
      * Makes a replayed unit fail with {@link BatchTooLargeException} if it holds more than this much heap.
      *
+     * @param argumentBytes the part of it that its commands take
      * @param reserve receives the heap for the batch's changes and reservations whenever they have grown by a large amount
      */
-    public void limitUnit(long maxBytes, LongConsumer reserve) {
-        limitBytes = changedBytes + maxBytes;
+    public void limitUnit(long maxBytes, long argumentBytes, LongConsumer reserve) {
+        limitBytes = changedBytes + maxBytes - argumentBytes;
+        slackBytes = Math.min(argumentBytes, RESERVATION_SLACK_BYTES);
         coveredBytes = Math.min(limitBytes, changedBytes + SMALL_BYTES);
         reserveReplayed = reserve;
         isLimited = true;
@@ -194,7 +197,7 @@ public final class BatchNeeds {
 
     /** Returns the heap that the changes may hold beside the reservations of the current command. */
     long limitOfChanges() {
-        return isLimited ? limitBytes - Math.max(0, heapBytes - RESERVATION_SLACK_BYTES) : maxHeapBytes() - heapBytes;
+        return isLimited ? limitBytes - Math.max(0, heapBytes - slackBytes) : maxHeapBytes() - heapBytes;
     }
 
     /**

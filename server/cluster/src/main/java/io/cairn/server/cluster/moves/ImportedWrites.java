@@ -90,7 +90,7 @@ final class ImportedWrites {
         lock(move, entry, db, args);
         CommittableBatch.Mark mark = batch.mark();
         try {
-            batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), bytes -> {});
+            batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), 0, bytes -> {});
             batch.allowSpill(true);
             executor.execute(batch, db, args);
         } catch (WouldBlockException e) {
