@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
         sortOptions = false,
         description = {
             "Measures a release, and generates the tables and charts of the manual and the README.",
-            "It takes about an hour, and saves each step in " + ReportPages.DATA_FILE + ". It skips the steps that are"
+            "It takes some hours, and saves each step in " + ReportPages.DATA_FILE + ". It skips the steps that are"
                     + " complete for the same options, versions and machine. If a step fails, the others still run,"
                     + " and the exit status is 1."
         })

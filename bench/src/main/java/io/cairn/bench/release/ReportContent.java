@@ -40,6 +40,12 @@ record ReportContent(ReportData data) {
     private static final List<String> KINDS =
             List.of("sessions", "hashes", "large-hashes", "lists", "sets", "sorted-sets", "streams", "json");
 
+    private static final String FORMER_METHOD = """
+
+            **The ratios of release 1.3.0 to Kvrocks flatter Cairn.** Kvrocks had two workers on the local disk, although its default is eight; with sixteen,
+            its cold reads were 1.2 to 1.4 times as fast. On the slow disk it had 64. Its warm-up lasted 5 seconds and Cairn's 12, and rounds lasted at most four seconds.
+            """;
+
     /** Returns the generated sections as Markdown, by the names in their markers. */
     Map<String, String> sections() {
         Map<String, String> sections = new LinkedHashMap<>();
@@ -53,6 +59,7 @@ record ReportContent(ReportData data) {
         sections.put("slow disk", besideKvrocks("1 ms per read", kinds("slow-", UNIFORM)));
         sections.put("restart", restart());
         sections.put("resyncs", resyncs());
+        sections.put("backlogs", backlogs());
         sections.put("group writes", groupWrites());
         sections.put("failovers", failovers());
         sections.put("queries", queries());
@@ -144,6 +151,9 @@ record ReportContent(ReportData data) {
                 text.append("The step `" + name + "` failed (" + step.failure() + ").\n");
             }
         });
+        if (data.steps().values().stream().anyMatch(StepResult::hasFormerMethod)) {
+            text.append(FORMER_METHOD);
+        }
         return text.toString();
     }
 
@@ -205,11 +215,15 @@ record ReportContent(ReportData data) {
     }
 
     private String throughput() {
-        Stream<String> header = Stream.concat(
-                Stream.of("requests per second"), commands().stream().map(Workload::label));
+        return byCommand("requests per second", RATE) + "\n" + byCommand("CPU time per request, µs", CPU);
+    }
+
+    private String byCommand(String heading, String quantity) {
+        Stream<String> header =
+                Stream.concat(Stream.of(heading), commands().stream().map(Workload::label));
         return byMode(
                 table(header.toArray(String[]::new)),
-                mode -> commands().stream().map(command -> command.range(mode, RATE)));
+                mode -> commands().stream().map(command -> command.range(mode, quantity)));
     }
 
     private String latency() {
@@ -237,7 +251,14 @@ record ReportContent(ReportData data) {
 
     private static String besideKvrocks(String heading, List<Workload> rows) {
         ResultTable table = table(
-                heading, "Cairn, per second", "Kvrocks, per second", "ratio", "Cairn's p99, ms", "Kvrocks's p99, ms");
+                heading,
+                "Cairn, per second",
+                "Kvrocks, per second",
+                "ratio",
+                "Cairn's p99, ms",
+                "Kvrocks's p99, ms",
+                "Cairn's CPU time, µs",
+                "Kvrocks's CPU time, µs");
         for (Workload row : rows) {
             table.row(
                     row.label(),
@@ -245,7 +266,9 @@ record ReportContent(ReportData data) {
                     row.median(KVROCKS, RATE),
                     row.range(CAIRN, "ratio to kvrocks"),
                     row.median(CAIRN, P99),
-                    row.median(KVROCKS, P99));
+                    row.median(KVROCKS, P99),
+                    row.median(CAIRN, CPU),
+                    row.median(KVROCKS, CPU));
         }
         return table.markdown();
     }
@@ -277,6 +300,38 @@ record ReportContent(ReportData data) {
                     partial.range(KVROCKS, SECONDS));
         }
         return table.markdown();
+    }
+
+    private String backlogs() {
+        List<String> kinds = Stream.of("hashes", "sorted-sets", "streams", "counters", "renewed-sessions")
+                .filter(kind -> data.steps().containsKey("backlog-" + kind))
+                .toList();
+        if (kinds.isEmpty()) {
+            return "The published results do not include these two measurements.\n";
+        }
+        ResultTable rates = table(
+                "long backlog",
+                "Cairn, per second",
+                "ratio to its primary",
+                "CPU time, µs",
+                "Kvrocks, per second",
+                "ratio to its primary",
+                "CPU time, µs");
+        ResultTable restarts =
+                table("lagging restart", "unapplied MB", "seconds to the first reply", "ratio to an idle restart");
+        for (String kind : kinds) {
+            Workload backlog = data.workload(label(kind), "backlog-" + kind, "long backlog");
+            rates.row(medians(backlog, List.of(CAIRN, KVROCKS), RATE, FigureFile.RATIO_TO_PRIMARY, CPU));
+            Workload restart = data.workload(label(kind), "backlog-" + kind, "lagging restart");
+            restarts.row(medians(restart, List.of(CAIRN), FigureFile.UNAPPLIED, SECONDS, FigureFile.RATIO_TO_IDLE));
+        }
+        return rates.markdown() + "\n" + restarts.markdown();
+    }
+
+    private static List<String> medians(Workload row, List<String> servers, String... quantities) {
+        Stream<String> cells =
+                servers.stream().flatMap(server -> Stream.of(quantities).map(quantity -> row.median(server, quantity)));
+        return Stream.concat(Stream.of(row.label()), cells).toList();
     }
 
     private String groupWrites() {

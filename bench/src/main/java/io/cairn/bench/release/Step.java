@@ -13,7 +13,7 @@ import java.util.Set;
  * @param keepsDatasets whether the benchmark gets {@code --data}
  */
 record Step(String name, String command, boolean keepsDatasets) {
-    private static final String WARMUP = " --warmup 12 --peer-warmup 5";
+    private static final String ROUNDS = " --rounds 3 --seconds 10 --warmup 40";
     private static final String MIXES = "--parts zipf,uniform";
     private static final String RESYNCS_AND_MIXES =
             "--parts partial,zipf,uniform --resync-rounds 1 --resync-limit 150 --missed-writes 30000";
@@ -24,16 +24,15 @@ record Step(String name, String command, boolean keepsDatasets) {
             new Step(
                     "memory",
                     "compare --modes disk,memory-wal,redis-8.6,valkey-9.1 --keys 1000000 --latency 20000"
-                            + " --seconds 3 --workloads get,set,zadd:100000 --pipeline 16 --requests 300000 --rounds 3"
-                            + " --warmup 3 --peer-warmup 1 --settle 100",
+                            + " --seconds 10 --workloads get,set,zadd:100000 --pipeline 16 --requests 6000000 --rounds 3"
+                            + " --warmup 10 --settle 100",
                     false),
             new Step(
                     "small-keys",
-                    "scale --parts keys --keys 16000000 --workloads get,absent,new,existing --rounds 3 --seconds 2"
-                            + WARMUP,
+                    "scale --parts keys --keys 16000000 --workloads get,absent,new,existing" + ROUNDS,
                     true),
             new Step("restart", "restart --peer redis-8.6 --keys 1000000 --rounds 3 --write-millis 1500", false),
-            new Step("group", "group --keys 100000 --rounds 3 --seconds 2 --warmup 30 --node-timeout 2000", false),
+            new Step("group", "group --keys 100000 --rounds 3 --seconds 10 --warmup 30 --node-timeout 2000", false),
             applications("", "sessions", MIXES),
             applications("", "hashes", RESYNCS_AND_MIXES),
             applications("", "large-hashes", RESYNCS_AND_MIXES),
@@ -50,19 +49,24 @@ record Step(String name, String command, boolean keepsDatasets) {
             applications("slow-", "sorted-sets", SLOW_DISK),
             applications("slow-", "streams", SLOW_DISK),
             applications("slow-", "json", SLOW_DISK),
+            backlog("hashes"),
+            backlog("sorted-sets"),
+            backlog("streams"),
+            backlog("counters"),
+            backlog("renewed-sessions"),
             new Step(
                     "index-costs",
                     "search --servers cairn --parts isolation,expire,recovery --expiring-keys 10000"
-                            + " --indexes 500 --recovery-seconds 30 --seconds 4 --warmup 8",
+                            + " --indexes 500 --recovery-seconds 30 --seconds 10 --warmup 8",
                     false),
             new Step(
                     "queries",
-                    "search --servers cairn --parts build,queries --documents 100000 --seconds 2 --warmup 6",
+                    "search --servers cairn --parts build,queries --documents 100000 --seconds 10 --warmup 6",
                     true),
             new Step(
                     "vectors",
                     "search --servers cairn --parts vectors --vectors 20000 --dimensions 384"
-                            + " --ef-construction 100 --ef-runtime 40 --seconds 2 --warmup 5",
+                            + " --ef-construction 100 --ef-runtime 40 --seconds 10 --warmup 5",
                     false));
 
     private static final Map<String, Integer> TRIAL_VALUES = Map.ofEntries(
@@ -77,14 +81,18 @@ record Step(String name, String command, boolean keepsDatasets) {
             Map.entry("--rounds", 1),
             Map.entry("--seconds", 1),
             Map.entry("--warmup", 0),
-            Map.entry("--peer-warmup", 0));
+            Map.entry("--backlog-writes", 300),
+            Map.entry("--lag-bytes", 10_000));
 
     private static Step applications(String prefix, String kind, String parts) {
-        int seconds = kind.equals("sessions") ? 4 : 2; // The rate of sessions varies too much in shorter rounds.
+        return new Step(prefix + kind, "applications --kinds " + kind + " --keys 1100000 " + parts + ROUNDS, true);
+    }
+
+    private static Step backlog(String kind) {
         return new Step(
-                prefix + kind,
-                "applications --kinds " + kind + " --keys 1100000 " + parts + " --rounds 3 --seconds " + seconds
-                        + WARMUP,
+                "backlog-" + kind,
+                "applications --kinds " + kind + " --keys 1100000 --parts backlog,lagging --resync-rounds 1"
+                        + " --resync-limit 300 --backlog-writes 300000 --lag-bytes 40000000 --warmup 40",
                 true);
     }
 

@@ -35,6 +35,9 @@ public final class FigureFile {
     public static final String CPU = "CPU us/request";
     public static final String READ_CALLS = "read calls/request";
     public static final String SECONDS = "seconds";
+    public static final String RATIO_TO_PRIMARY = "ratio to the primary";
+    public static final String RATIO_TO_IDLE = "ratio to an idle restart";
+    public static final String UNAPPLIED = "unapplied MB";
 
     /** Replaces {@link #SECONDS} for work that was abandoned at its time limit. */
     public static final String ABANDONED = "abandoned after seconds";

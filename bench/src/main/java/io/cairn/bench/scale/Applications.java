@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients clients, int rounds) {
     /** The longest warm-up of a workload that resembles the one before it. */
-    private static final int SHORT_WARMUP_SECONDS = 1;
+    private static final int SHORT_WARMUP_SECONDS = 10;
 
     /** Measurements of nodes that have the same data. */
     @FunctionalInterface
@@ -44,9 +44,10 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
             if (testbed.options().onlyPrepares) {
                 return;
             }
+            WorkerTrial trial = new WorkerTrial(testbed, disk, megabytes, clients, data.mix(Distribution.UNIFORM));
             try (Rotation nodes = new Rotation(testbed)) {
                 for (int i = 0; i < products.size(); i++) {
-                    nodes.add(testbed.startOnCopy(tuned(products.get(i)), directories.get(i), megabytes, disk));
+                    nodes.add(trial.startFastest(tuned(products.get(i)), directories.get(i)));
                 }
                 nodes.run(1, node -> String.valueOf(node.awaitKeyFilter()));
                 comparison.run(nodes);

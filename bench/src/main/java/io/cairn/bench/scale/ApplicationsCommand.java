@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,6 +34,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
     private enum Part {
         FULL,
         PARTIAL,
+        BACKLOG,
+        LAGGING,
         READS,
         ZIPF,
         UNIFORM,
@@ -48,7 +51,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
             names = "--kinds",
             split = ",",
             defaultValue = "strings,sessions,hashes,large-hashes,lists,sets,sorted-sets,streams,json",
-            description = "The datasets. Default: ${DEFAULT-VALUE}")
+            description = "The datasets. There are also counters (INCR) and renewed-sessions (EXPIRE)."
+                    + " Default: ${DEFAULT-VALUE}")
     private List<DataKind> kinds = List.of();
 
     @Option(
@@ -59,6 +63,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
                 "They always run in this order.",
                 "full: the full resync of an empty replica.",
                 "partial: that, and a partial resync after kill -9 of the replica.",
+                "backlog: full, and the replica's rate on a long backlog, relative to its primary's.",
+                "lagging: full, and the first reply of a replica that is killed while it lags; Cairn only.",
                 "reads: whole values of uniformly chosen keys, as with HGETALL.",
                 "zipf, uniform: half such reads and half updates.",
                 "commands: other single commands, such as HGET and HINCRBY.",
@@ -71,7 +77,8 @@ public final class ApplicationsCommand implements Callable<Integer> {
     @Option(
             names = "--keys",
             defaultValue = "1100000",
-            description = "Keys of 1 KB per dataset; large-hashes has a tenth as many. Default: ${DEFAULT-VALUE}")
+            description = "Keys of 1 KB per dataset; large-hashes has a tenth as many, and counters 16 times as"
+                    + " many. Default: ${DEFAULT-VALUE}")
     private int keys;
 
     @Option(names = "--disk", split = ",", defaultValue = "local", description = "The disks: " + SlowDisk.FORMS)
@@ -107,6 +114,18 @@ public final class ApplicationsCommand implements Callable<Integer> {
             description = "The updates before a partial resync. Default: ${DEFAULT-VALUE}")
     private long missedWrites;
 
+    @Option(
+            names = "--backlog-writes",
+            defaultValue = "300000",
+            description = "The updates of the part backlog. Default: ${DEFAULT-VALUE}")
+    private long backlogWrites;
+
+    @Option(
+            names = "--lag-bytes",
+            defaultValue = "40000000",
+            description = "The unapplied WAL of the part lagging. Default: ${DEFAULT-VALUE}")
+    private long lagBytes;
+
     @Option(names = "--hot-keys", defaultValue = "5000", description = "Hot keys per size. Default: ${DEFAULT-VALUE}")
     private long hotKeys;
 
@@ -137,7 +156,7 @@ public final class ApplicationsCommand implements Callable<Integer> {
             for (SlowDisk disk : disks) {
                 Applications benchmark = new Applications(testbed, disk, testbed.megabytes(), clients, rounds);
                 for (DataKind kind : needsDatasets ? kinds : List.<DataKind>of()) {
-                    ClientDataset data = new ClientDataset(kind, Math.max(1, keys / kind.kilobytes()));
+                    ClientDataset data = new ClientDataset(kind, kind.keysIn(keys));
                     benchmark.compare(data, writer, nodes -> run(benchmark, nodes, data));
                 }
                 if (parts.contains(Part.HOT) && !options.onlyPrepares) {
@@ -149,11 +168,12 @@ public final class ApplicationsCommand implements Callable<Integer> {
     }
 
     private void validate() {
-        if (LongStream.of(keys, rounds, resyncRounds, resyncLimitSeconds, missedWrites, hotKeys)
+        if (LongStream.of(
+                        keys, rounds, resyncRounds, resyncLimitSeconds, missedWrites, backlogWrites, lagBytes, hotKeys)
                 .anyMatch(count -> count < 1)) {
             throw new ParameterException(
                     spec.commandLine(),
-                    "the numbers of keys, rounds and writes, and --resync-limit, must be at least 1");
+                    "the numbers of keys, rounds, writes and bytes, and --resync-limit, must be at least 1");
         }
         if (hotSizes.stream().anyMatch(bytes -> bytes < DataKind.ELEMENT_BYTES || bytes > MAX_HOT_BYTES)) {
             throw new ParameterException(
@@ -164,9 +184,12 @@ public final class ApplicationsCommand implements Callable<Integer> {
     /** The parts that change the data least come first. */
     private void run(Applications benchmark, Rotation nodes, ClientDataset data)
             throws IOException, InterruptedException {
-        if (parts.contains(Part.FULL) || parts.contains(Part.PARTIAL)) {
-            long missed = parts.contains(Part.PARTIAL) ? missedWrites : 0;
-            new Resyncs(benchmark.testbed(), benchmark.disk(), benchmark.clients(), data, resyncLimitSeconds, missed)
+        if (Stream.of(Part.FULL, Part.PARTIAL, Part.BACKLOG, Part.LAGGING).anyMatch(parts::contains)) {
+            Resyncs.Sizes sizes = new Resyncs.Sizes(
+                    parts.contains(Part.PARTIAL) ? missedWrites : 0,
+                    parts.contains(Part.BACKLOG) ? backlogWrites : 0,
+                    parts.contains(Part.LAGGING) ? lagBytes : 0);
+            new Resyncs(benchmark.testbed(), benchmark.disk(), benchmark.clients(), data, resyncLimitSeconds, sizes)
                     .measure(nodes, resyncRounds);
         }
         if (parts.contains(Part.READS)) {

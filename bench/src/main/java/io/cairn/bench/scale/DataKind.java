@@ -27,7 +27,11 @@ enum DataKind {
     SETS,
     SORTED_SETS,
     STREAMS,
-    JSON;
+    JSON,
+    /** Integers, which INCR updates. */
+    COUNTERS,
+    /** Sessions, which EXPIRE updates. */
+    RENEWED_SESSIONS;
 
     static final int ELEMENT_BYTES = 100;
 
@@ -36,6 +40,9 @@ enum DataKind {
 
     /** Sessions expire after one to two years, so that a kept dataset stays complete. */
     private static final int TTL_SECONDS = 365 * 86_400;
+
+    /** A counter takes about 64 bytes with its key and its metadata. */
+    private static final int COUNTERS_PER_KILOBYTE = 16;
 
     private static final int MAX_NUMBER = 1_000_000;
     private static final byte[] ZERO = ascii("0");
@@ -54,9 +61,14 @@ enum DataKind {
     /** A command that is measured alone. */
     record Operation(String name, KeyCommand command) {}
 
-    /** Returns the approximate size of a value. */
+    /** Returns the approximate size of a value other than a counter. */
     int kilobytes() {
         return this == LARGE_HASHES ? 10 : 1;
+    }
+
+    /** Returns the number of keys in a dataset of about the given size. */
+    long keysIn(long kilobytes) {
+        return this == COUNTERS ? kilobytes * COUNTERS_PER_KILOBYTE : Math.max(1, kilobytes / kilobytes());
     }
 
     private int elements() {
@@ -67,8 +79,8 @@ enum DataKind {
     byte[][] create(byte[] key, SplittableRandom random) {
         return switch (this) {
             case STRINGS -> command("SET", key, Value.LONG.next(random));
-            case SESSIONS ->
-                command("SETEX", key, number(TTL_SECONDS + random.nextInt(TTL_SECONDS)), Value.LONG.next(random));
+            case SESSIONS, RENEWED_SESSIONS -> command("SETEX", key, ttl(random), Value.LONG.next(random));
+            case COUNTERS -> command("SET", key, Value.NUMBER.next(random));
             case HASHES, LARGE_HASHES -> hash(key, elements(), random);
             case LISTS -> members("RPUSH", key);
             case SETS -> members("SADD", key);
@@ -82,7 +94,7 @@ enum DataKind {
     /** Returns the command that reads a whole value, or the last entry of a stream. */
     byte[][] read(byte[] key) {
         return switch (this) {
-            case STRINGS, SESSIONS -> command("GET", key);
+            case STRINGS, SESSIONS, COUNTERS, RENEWED_SESSIONS -> command("GET", key);
             case HASHES, LARGE_HASHES -> command("HGETALL", key);
             case LISTS -> command("LRANGE", key, ZERO, LAST);
             case SETS -> command("SMEMBERS", key);
@@ -96,6 +108,8 @@ enum DataKind {
     byte[][] update(byte[] key, SplittableRandom random) {
         return switch (this) {
             case STRINGS, SESSIONS, STREAMS -> create(key, random);
+            case COUNTERS -> command("INCR", key);
+            case RENEWED_SESSIONS -> command("EXPIRE", key, ttl(random));
             case HASHES, LARGE_HASHES -> command("HSET", key, field(random.nextInt(elements())), element(random));
             case LISTS ->
                 random.nextBoolean()
@@ -171,6 +185,10 @@ enum DataKind {
 
     private static byte[] field(int index) {
         return ascii("f" + index);
+    }
+
+    private static byte[] ttl(SplittableRandom random) {
+        return number(TTL_SECONDS + random.nextInt(TTL_SECONDS));
     }
 
     private static byte[] number(int number) {

@@ -7,6 +7,7 @@ import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.SnapshotFeed;
 import io.cairn.bench.report.ProgressOutput;
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,17 +76,22 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
         }
     }
 
-    /** Copies a data directory. The files that never change are hard links. */
+    /**
+     * Copies a data directory. A file that never changes becomes a hard link, unless another copy already links to it:
+     * two servers would share its pages in the page cache.
+     */
     static void copy(Path from, Path to) throws IOException {
         try (Stream<Path> paths = Files.walk(from)) {
             for (Path path : paths.toList()) {
                 Path target = to.resolve(from.relativize(path));
                 if (Files.isDirectory(path)) {
                     Files.createDirectories(target);
-                } else if (isTable(path)) {
+                } else if (!isTable(path)) {
+                    Files.copy(path, target);
+                } else if (Files.getAttribute(path, "unix:nlink").equals(1)) {
                     Files.createLink(target, path);
                 } else {
-                    Files.copy(path, target);
+                    LocalFiles.sync(Files.copy(path, target)); // Dirty pages cannot be evicted.
                 }
             }
         }

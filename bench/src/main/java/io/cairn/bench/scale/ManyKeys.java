@@ -19,7 +19,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
     private static final int GROWTH_BATCH = 50;
 
     /** The longest warm-up of each workload after the first. */
-    private static final int SHORT_WARMUP_SECONDS = 2;
+    private static final int SHORT_WARMUP_SECONDS = 10;
 
     /** The order in which a node that starts empty receives the keys. */
     enum Order {
@@ -53,9 +53,10 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
             if (testbed.options().onlyPrepares) {
                 return;
             }
+            WorkerTrial trial = new WorkerTrial(testbed, disk, testbed.megabytes(), clients, strings.gets());
             try (Rotation nodes = new Rotation(testbed)) {
                 for (Product product : products) {
-                    nodes.add(testbed.start(product, dataset, testbed.megabytes(), disk));
+                    nodes.add(trial.startFastest(product, testbed.directory(product, dataset)));
                 }
                 nodes.run(1, this::warmUp);
                 for (Workload workload : workloads.stream().sorted().toList()) {

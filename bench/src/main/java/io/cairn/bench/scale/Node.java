@@ -8,6 +8,7 @@ import io.cairn.bench.process.MemoryLimit;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.concurrent.Callable;
@@ -116,6 +117,16 @@ final class Node implements AutoCloseable {
 
     Usage usage() {
         return Usage.of(server.pid());
+    }
+
+    /** Returns a numeric field of INFO replication, or 0 if the server does not report it. */
+    long replication(String field) {
+        return ReplicationPair.number(server, "replication", field);
+    }
+
+    /** Starts the stopped server as a replica, and returns the milliseconds until its first reply other than LOADING. */
+    long startAsReplicaOf(Node primary) throws IOException, InterruptedException {
+        return server.start(product.replicaOf(primary.server));
     }
 
     private Measurement requireFound(Measurement measurement) throws IOException {

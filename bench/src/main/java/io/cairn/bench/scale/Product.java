@@ -37,7 +37,7 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
     private static final long LARGE_BYTES = 64 << 20;
 
     /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
-    private static final String SLOW_DISK_WORKERS = "64";
+    private static final int SLOW_DISK_WORKERS = 64;
 
     static Product baseline(Path checkout) {
         return new Product("baseline", checkout, List.of());
@@ -53,7 +53,12 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
     }
 
     Product forSlowDisk() {
-        return isCairn() ? with("--rocksdb-direct-reads", "yes") : with("--workers", SLOW_DISK_WORKERS);
+        return isCairn() ? with("--rocksdb-direct-reads", "yes") : withWorkers(SLOW_DISK_WORKERS);
+    }
+
+    /** Overrides the number of workers of Kvrocks, which is 8 by default. */
+    Product withWorkers(int count) {
+        return with("--workers", Integer.toString(count));
     }
 
     /** Lets Kvrocks retain as much WAL for partial resyncs as Cairn does by default. */
@@ -83,8 +88,7 @@ record Product(String name, @Nullable Path checkout, List<String> options) {
         arguments.addAll(List.of("--rocksdb.write_buffer_size", Long.toString(Math.min(64, memory / 16))));
         arguments.addAll(List.of("--rocksdb.max_write_buffer_number", "3"));
         arguments.addAll(List.of("--rocksdb.wal_size_limit_mb", "0", "--rocksdb.wal_ttl_seconds", "0"));
-        arguments.addAll(
-                List.of("--workers", Integer.toString(Runtime.getRuntime().availableProcessors())));
+
         arguments.addAll(options);
         return ServerProcess.peer(
                 name,

@@ -1,10 +1,16 @@
 package io.cairn.bench.scale;
 
+import java.util.Locale;
 import java.util.Map;
 
 /** The result of a node's turn in a round. Its text starts with the rate, which the costs follow. */
 interface Rate {
     double perSecond();
+
+    /** Returns the main result with its unit. */
+    default String brief() {
+        return String.format(Locale.ROOT, "%,.0f/s", perSecond());
+    }
 
     /** Returns the results for {@code --figures}, by quantity. */
     Map<String, Double> figures();

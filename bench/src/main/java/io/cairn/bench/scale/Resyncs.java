@@ -11,6 +11,8 @@ import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,19 +23,29 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.Response;
 
 /**
- * Measures the full resync of an empty replica, and its partial resync after {@code kill -9}.
+ * Measures the full resync of an empty replica, and its partial resyncs after {@code kill -9}.
  *
  * <p><i>Confined to the main thread.</i>
  *
  * @param limitSeconds the time after which a resync is abandoned, and its rate is estimated from its progress
- * @param missedWrites the updates that the killed replica misses, or 0 to omit the partial resync
  */
 record Resyncs(
-        Testbed testbed, SlowDisk disk, Node.Clients clients, ClientDataset data, int limitSeconds, long missedWrites) {
+        Testbed testbed, SlowDisk disk, Node.Clients clients, ClientDataset data, int limitSeconds, Sizes sizes) {
     private static final String FULL = "full resync";
     private static final String PARTIAL = "partial resync";
+    private static final String BACKLOG = "long backlog";
+    private static final String LAGGING = "lagging restart";
     private static final long POLL_MILLIS = 100;
     private static final int SAMPLED_KEYS = 100;
+
+    /**
+     * The sizes of the measurements that follow the full resync. A size of 0 omits its measurement.
+     *
+     * @param missedWrites the updates of the partial resync
+     * @param backlogWrites the updates of the {@link LongBacklog}
+     * @param lagBytes the lag of the {@link LaggingRestart}
+     */
+    record Sizes(long missedWrites, long backlogWrites, long lagBytes) {}
 
     /**
      * One resync, and what it cost the two servers.
@@ -71,36 +83,53 @@ record Resyncs(
 
     /** Gives each primary a new replica in each round. */
     void measure(Rotation primaries, int rounds) throws IOException, InterruptedException {
-        List<List<List<Result>>> results = primaries.run(rounds, primary -> {
-            List<Result> round = round(primary);
-            round.forEach(result -> testbed.print(primary.product(), "round of " + result.what(), "%s", result));
+        Map<Node, MissedUpdates> updates = new HashMap<>();
+        List<List<Map<String, Rate>>> results = primaries.run(rounds, primary -> {
+            Map<String, Rate> round =
+                    round(primary, updates.computeIfAbsent(primary, node -> new MissedUpdates(node, clients, data)));
+            round.forEach((what, result) -> testbed.print(primary.product(), "round of " + what, "%s", result));
             return round;
         });
-        for (String what : List.of(FULL, PARTIAL)) {
+        for (String what : List.of(FULL, PARTIAL, BACKLOG, LAGGING)) {
             primaries.print(
                     what, results.stream().map(ofNode -> only(what, ofNode)).toList());
         }
     }
 
-    private static List<Result> only(String what, List<List<Result>> rounds) {
+    private static List<Rate> only(String what, List<Map<String, Rate>> rounds) {
         return rounds.stream()
-                .flatMap(List::stream)
-                .filter(result -> result.what().equals(what))
+                .flatMap(round -> Stream.ofNullable(round.get(what)))
                 .toList();
     }
 
-    private List<Result> round(Node primary) throws IOException, InterruptedException {
+    private Map<String, Rate> round(Node primary, MissedUpdates updates) throws IOException, InterruptedException {
         try (Node replica = testbed.startEmpty(primary.product(), testbed.megabytes(), disk)) {
-            Result full = full(primary, replica);
-            if (missedWrites == 0) {
-                return List.of(full);
+            Map<String, Rate> results = new LinkedHashMap<>();
+            results.put(FULL, full(primary, replica));
+            long fullResyncs = statistic(primary, "sync_full");
+            if (sizes.missedWrites() > 0 && canMeasure(PARTIAL, primary, results)) {
+                results.put(PARTIAL, partial(primary, replica, updates));
             }
-            if (full.isEstimate()) {
-                testbed.print(primary.product(), PARTIAL, "omitted, because the full resync has not finished");
-                return List.of(full);
+            if (sizes.backlogWrites() > 0 && canMeasure(BACKLOG, primary, results)) {
+                results.put(BACKLOG, backlog(primary, replica, updates));
             }
-            return List.of(full, partial(primary, replica));
+            if (sizes.lagBytes() > 0 && primary.product().isCairn() && canMeasure(LAGGING, primary, results)) {
+                results.put(LAGGING, LaggingRestart.measure(primary, replica, updates, sizes.lagBytes(), limitSeconds));
+            }
+            if (statistic(primary, "sync_full") != fullResyncs) {
+                throw new IOException("the restarted replica got a full resync");
+            }
+            return results;
         }
+    }
+
+    /** Returns whether the earlier resyncs of a round have finished, and reports the omission otherwise. */
+    private boolean canMeasure(String what, Node primary, Map<String, Rate> earlier) {
+        boolean isInSync = earlier.values().stream().noneMatch(Rate::isEstimate);
+        if (!isInSync) {
+            testbed.print(primary.product(), what, "omitted, because the previous resync has not finished");
+        }
+        return isInSync;
     }
 
     private Result full(Node primary, Node replica) throws IOException, InterruptedException {
@@ -121,7 +150,7 @@ record Resyncs(
             throw new IOException("the new replica did not get a full resync");
         }
         if (isDone) {
-            verify(primary, replica, data.keys().count());
+            verify(primary, replica, 0, data.keys().count());
         }
         return result;
     }
@@ -134,7 +163,8 @@ record Resyncs(
         }
         String percent = replica.server().info("replication", "master_sync_perc");
         String received = replica.server().info("replication", "master_sync_read_bytes");
-        if (received != null && data.kind() != DataKind.JSON) { // release 1.2 overstates the percentage
+        boolean hasKnownSize = data.kind() != DataKind.JSON && data.kind() != DataKind.COUNTERS;
+        if (received != null && hasKnownSize) { // release 1.2 overstates the percentage
             return Math.min(
                     1,
                     Long.parseLong(received)
@@ -150,19 +180,16 @@ record Resyncs(
     }
 
     /** The time includes the restart, because a replica may apply writes before it answers clients. */
-    private Result partial(Node primary, Node replica) throws IOException, InterruptedException {
+    private Result partial(Node primary, Node replica, MissedUpdates updates) throws IOException, InterruptedException {
         replica.server().kill();
-        long fullResyncs = statistic(primary, "sync_full");
         long partialResyncs = statistic(primary, "sync_partial_ok");
         long from = written(primary);
-        primary.complete(
-                clients,
-                missedWrites,
-                (sequence, random) -> data.kind().update(data.keys().scattered(sequence), random));
+        long first = updates.position();
+        updates.write(sizes.missedWrites());
         long to = written(primary);
         Usage ofPrimary = primary.usage();
         long started = System.nanoTime();
-        long startMillis = replica.server().start(primary.product().replicaOf(primary.server()));
+        long startMillis = replica.startAsReplicaOf(primary);
         boolean isDone = await(replica, to, started);
         double share = isDone
                 ? 1
@@ -171,15 +198,24 @@ record Resyncs(
                 PARTIAL,
                 !isDone,
                 secondsSince(started),
-                missedWrites * Math.max(0, share),
+                sizes.missedWrites() * Math.max(0, share),
                 primary.usage().since(ofPrimary),
                 replica.usage());
-        if (statistic(primary, "sync_full") != fullResyncs || statistic(primary, "sync_partial_ok") == partialResyncs) {
+        if (statistic(primary, "sync_partial_ok") == partialResyncs) {
             throw new IOException("the restarted replica did not get a partial resync");
         }
         testbed.print(primary.product(), "restart of the replica", "%,d ms of the partial resync", startMillis);
         if (isDone) {
-            verify(primary, replica, missedWrites);
+            verify(primary, replica, first, sizes.missedWrites());
+        }
+        return result;
+    }
+
+    private Rate backlog(Node primary, Node replica, MissedUpdates updates) throws IOException, InterruptedException {
+        long first = updates.position();
+        Rate result = LongBacklog.measure(primary, replica, updates, sizes.backlogWrites(), limitSeconds);
+        if (!result.isEstimate()) {
+            verify(primary, replica, first, sizes.backlogWrites());
         }
         return result;
     }
@@ -203,15 +239,15 @@ record Resyncs(
                         .anyMatch(line -> Long.parseLong(line.substring(line.indexOf(':') + 1)) >= offset);
     }
 
-    /** Checks the number of keys, which Kvrocks does not maintain, and a sample of the first scattered keys. */
-    private void verify(Node primary, Node replica, long among) throws IOException {
+    /** Checks the number of keys, which Kvrocks does not maintain, and a sample of a range of scattered keys. */
+    private void verify(Node primary, Node replica, long first, long among) throws IOException {
         long expected = data.keys().count();
         long found = primary.product().isCairn() ? DiskLimit.keys(replica.server()) : expected;
         if (found != expected) {
             throw new IOException("the replica has " + found + " keys instead of " + expected);
         }
         List<byte[]> keys = LongStream.rangeClosed(0, SAMPLED_KEYS)
-                .mapToObj(i -> data.keys().scattered(i * (among - 1) / SAMPLED_KEYS))
+                .mapToObj(i -> data.keys().scattered(first + i * (among - 1) / SAMPLED_KEYS))
                 .toList();
         List<List<String>> originals = values(primary.server(), keys);
         List<List<String>> copies = values(replica.server(), keys);

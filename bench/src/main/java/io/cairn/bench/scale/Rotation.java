@@ -68,11 +68,11 @@ final class Rotation implements AutoCloseable {
                 testbed.print(
                         nodes.get(i).product(),
                         what,
-                        "%s; median of %d rounds from %,.0f to %,.0f/s",
+                        "%s; median of %d rounds from %s to %s",
                         sorted.get((sorted.size() - 1) / 2),
                         sorted.size(),
-                        sorted.get(0).perSecond(),
-                        sorted.get(sorted.size() - 1).perSecond());
+                        sorted.get(0).brief(),
+                        sorted.get(sorted.size() - 1).brief());
             }
         }
         for (int i = 1; i < nodes.size(); i++) {

@@ -75,6 +75,14 @@ final class TestbedOptions {
     private @Nullable Integer peerWarmupSeconds;
 
     @Option(
+            names = "--peer-workers",
+            split = ",",
+            defaultValue = "8,16,64",
+            description = "The numbers of workers of which Kvrocks gets the fastest, where servers take turns on a"
+                    + " dataset. Without a warm-up there is no trial, and it gets the first. Default: ${DEFAULT-VALUE}")
+    List<Integer> peerWorkers = List.of();
+
+    @Option(
             names = "--write-seconds",
             defaultValue = "60",
             description = "Time per workload of sustained writes. Default: ${DEFAULT-VALUE}")

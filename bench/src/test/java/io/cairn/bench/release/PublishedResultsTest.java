@@ -45,6 +45,25 @@ class PublishedResultsTest {
     @Test
     void resultsWereMeasuredWithTheOptionsOfTheirSteps() {
         Map<String, String> commands = Step.ALL.stream().collect(Collectors.toMap(Step::name, Step::command));
-        data.steps().forEach((name, result) -> assertEquals(commands.get(name), result.command(), name));
+        data.steps().forEach((name, result) -> {
+            String current = commands.get(name);
+            boolean isFormer = result.setup().describe().contains("Cairn 1.3.0,")
+                    && !result.command().contains("--seconds 10")
+                    && !name.startsWith("backlog-");
+            assertEquals(isFormer ? withFormerDurations(name, current) : current, result.command(), name);
+        });
+    }
+
+    /** Returns the command of a step as it was in release 1.3.0. */
+    private static String withFormerDurations(String step, String command) {
+        int seconds = switch (step) {
+            case "memory" -> 3;
+            case "sessions", "slow-sessions", "index-costs" -> 4;
+            default -> 2;
+        };
+        return command.replace("--seconds 10", "--seconds " + seconds)
+                .replace("--requests 6000000", "--requests 300000")
+                .replace("--warmup 10", "--warmup 3 --peer-warmup 1")
+                .replace("--warmup 40", "--warmup 12 --peer-warmup 5");
     }
 }

@@ -183,6 +183,16 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void measuresBacklogsAfterATrialOfWorkers() {
+        String printed = print("applications --memory 0 --kinds counters --parts backlog,lagging --keys 100"
+                + " --backlog-writes 300 --lag-bytes 10000 --resync-rounds 1 --clients 3 --warmup 1");
+        assertEquals(3, count(printed, "trial of"), printed);
+        assertEquals(2, count(printed, "round of long backlog"), printed);
+        assertEquals(1, count(printed, "round of lagging restart"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void comparesAllKindsOfApplicationDataWithKvrocks() {
         String printed = print("applications --memory 0 --parts partial,uniform,hot --keys 500 --missed-writes 200"
                 + " --hot-keys 10 --hot-sizes 12000 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
