@@ -322,6 +322,7 @@ final class ProcessIT {
         Process process = startMain("io.cairn.server.CdsTrainingRun", data.toString());
         assertEquals(0, end(process), output());
         assertTrue(output().contains("ready to accept connections"), output());
+        assertTrue(output().contains("partial resynchronization"), output());
     }
 
     /** Ten values of 25 MiB at once, where the heap has 256. */
