@@ -1,6 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.state.AppliedBound;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Divergence;
@@ -17,6 +18,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.platform.Platform;
 import io.cairn.platform.files.FsDirectory;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Stopwatch;
@@ -205,6 +207,10 @@ public final class Generation implements Closeable {
                 directory.resolve(Divergence.FILE), new ValkeyIds(directory.resolveSibling(ValkeyIds.FILE))));
         if (keyspace.store() instanceof DiskStore) {
             keyspace.hints(HintLog.open(directory.resolve(HintLog.DIRECTORY), wal));
+            if (Platform.CURRENT.hasInodes()) {
+                keyspace.appliedBound(AppliedBound.create(
+                        data.store(name), options.wal().bootId().get()));
+            }
         }
         RollbackPoints points =
                 keyspace.store() instanceof DiskStore ? new RollbackPoints(data.rollbackPoints(name)) : null;

@@ -6,6 +6,7 @@ import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.Loader;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.state.AppliedBound;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.Applier;
@@ -20,12 +21,14 @@ import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a data directory and recovers the rows up to the end of the WAL.
+ * Opens a data directory and recovers the rows up to the end of the WAL, or on a replica up to its
+ * {@link AppliedBound}.
  *
  * <ol>
  *   <li>Open the row store and the WAL of the current generation. Each verifies itself.
@@ -77,12 +80,15 @@ public final class DirectoryOpener {
 
     public Generation open(DataDirectory.@Nullable Current current) throws IOException {
         long started = Stopwatch.nanos();
+        OptionalLong bound = OptionalLong.empty();
         Generation generation;
         if (current == null || current.stage() == DataDirectory.Stage.MAKING) {
             generation = firstGeneration();
         } else if (options.memory()) {
             generation = openInMemory(current);
         } else {
+            bound = AppliedBound.read(
+                    data.store(current.generation()), options.wal().bootId().get());
             generation = Generation.open(
                     data, options, current.generation(), current.generation().equals(examined));
         }
@@ -90,7 +96,7 @@ public final class DirectoryOpener {
         try {
             Generation.requireMode(data, options, generation.keyspace().state());
             SlotConversion.deleteCopies(generation.keyspace());
-            long replayed = replay(generation.keyspace(), current != null && current.replica());
+            long replayed = replay(generation.keyspace(), current != null && current.replica(), bound);
             generation = inSlots(generation);
             context.keyspace(generation.keyspace());
             data.deleteLeftovers(generation.name());
@@ -119,20 +125,36 @@ public final class DirectoryOpener {
     }
 
     /**
-     * Replays the WAL after the applied offset. A replica's WAL may be far ahead of its rows, so anything beyond
-     * {@code replay-bytes-max} is left to the applier, as it was before the restart.
+     * Returns the offset that a replica must reach before it serves reads. Its WAL may be far ahead of that, and the rest
+     * is left to the applier, as it was before the restart.
      */
-    private long replay(Keyspace keyspace, boolean ofReplica) throws IOException {
+    private long replicaTarget(Keyspace keyspace, OptionalLong bound) {
+        long limit = keyspace.state().offset() + Math.min(keyspace.lagBytes(), options.replayBytesMax());
+        // After a failed sync the page cache is in doubt, and a conversion to slots should see the backlog's keys.
+        boolean isSufficient = Wal.require(keyspace.wal()).recovery().sameBoot()
+                && options.slots() == keyspace.state().hasSlots();
+        long known = Math.min(bound.orElse(limit), keyspace.end());
+        return isSufficient ? known : Math.max(known, limit);
+    }
+
+    /** Replays the WAL after the applied offset, and returns the number of bytes. */
+    private long replay(Keyspace keyspace, boolean ofReplica, OptionalLong bound) throws IOException {
         long from = keyspace.state().offset();
+        long target = ofReplica && !options.memory() ? replicaTarget(keyspace, bound) : keyspace.end();
+        AppliedBound next = keyspace.appliedBound();
+        if (ofReplica && next != null) {
+            next.raiseTo(Math.max(from, target)); // a crash during the replay must not leave a lower bound
+        }
         if (from == keyspace.end()) {
             return 0;
         }
         Wal wal = Wal.require(keyspace.wal());
         wal.verify(from);
-        long max = ofReplica && !options.memory() ? options.replayBytesMax() : Long.MAX_VALUE;
 
         try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
-            while (keyspace.state().offset() - from < max && replay.applyChunk(CHUNK_BYTES)) {
+            while (keyspace.state().offset() < target
+                    && replay.applyChunk(
+                            Math.min(CHUNK_BYTES, target - keyspace.state().offset()))) {
                 // Each call applies one chunk.
             }
         } catch (UnitFailedException e) {

@@ -60,7 +60,7 @@ public final class CatchUp {
     private volatile long primaryOffset;
     private volatile boolean isFarBehind;
     private volatile boolean isLagging;
-    private volatile long applyUpTo; // the offset at which the replica ceased to be far behind
+    private volatile long applyUpTo; // the offset at which the replica started, or ceased to be far behind
     private volatile Sample older = new Sample(0, 0);
     private Sample newer = older;
 
@@ -75,6 +75,9 @@ public final class CatchUp {
         OptionalLong recorded = file.read();
         isFarBehind = recorded.isPresent();
         primaryOffset = recorded.orElse(0);
+        if (engine.applier().lagBytes() > 0 && engine.applier().stopped() == null) {
+            applyUpTo = engine.offset(); // recovery has left a backlog to the applier
+        }
     }
 
     /** Whether the replica has yet to receive so much that it must not be promoted automatically. */
@@ -82,7 +85,10 @@ public final class CatchUp {
         return isFarBehind;
     }
 
-    /** Whether the replica is or may be far behind, or has yet to apply what it received to end that state. */
+    /**
+     * Whether the replica is or may be far behind, or has yet to apply what it received to end that state or before it
+     * restarted.
+     */
     public boolean isCatchingUp() {
         return isFarBehind || isQuerying || engine.applied() < applyUpTo;
     }

@@ -69,6 +69,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile long replayingFrom = Long.MAX_VALUE; // where the replayed commit in progress starts
     private volatile Divergence divergence = Divergence.unrecorded();
     private volatile @Nullable HintLog hints;
+    private volatile @Nullable AppliedBound appliedBound;
     private volatile long spilledFrom;
     private volatile long spilledTo = -1;
 
@@ -138,6 +139,16 @@ public final class Keyspace implements AutoCloseable {
         hints = ofWal;
     }
 
+    /** Returns the recorded bound of the applied offset, or null if this keyspace keeps none. */
+    public @Nullable AppliedBound appliedBound() {
+        return appliedBound;
+    }
+
+    /** Sets {@link #appliedBound()}, before any command is executed. */
+    public void appliedBound(AppliedBound bound) {
+        appliedBound = bound;
+    }
+
     /** Returns whether there is a hint log, and no sign that the rows differ from those of other nodes. */
     public boolean trustsHints() {
         HintLog log = hints;
@@ -202,6 +213,7 @@ public final class Keyspace implements AutoCloseable {
         Keyspace same = new Keyspace(store, wal, state.inSlots(keys, expires), versions, liveSize, commitLock);
         same.divergence = divergence;
         same.hints = hints;
+        same.appliedBound = appliedBound;
         same.types(types());
         same.dialects(dialects());
         return same;
@@ -485,6 +497,10 @@ public final class Keyspace implements AutoCloseable {
     }
 
     private void append(Commit commit) {
+        AppliedBound bound = appliedBound;
+        if (bound != null) {
+            bound.before(commit);
+        }
         long replayedTo = commit.replayedTo();
         if (replayedTo >= 0) {
             replayingFrom = state.offset();

@@ -74,9 +74,16 @@ public final class RestoredData implements Closeable {
         if (Files.notExists(current) || Files.isRegularFile(options.directory())) {
             throw new IOException(options.directory() + " is not a data directory");
         }
-        return new RestoredData(
-                configuration,
-                Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), SnapshotSource.NONE));
+        Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), SnapshotSource.NONE);
+        while (engine.applier().runOnce(engine.applier().lagBytes())) {
+            // Recovery leaves the backlog of a replica to the applier.
+        }
+        if (engine.applier().lagBytes() > 0 && engine.applier().stopped() == null) {
+            try (engine) {
+                throw new IOException("cannot apply the WAL of " + options.directory() + " to its end");
+            }
+        }
+        return new RestoredData(configuration, engine);
     }
 
     /**
