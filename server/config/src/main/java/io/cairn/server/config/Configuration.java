@@ -51,6 +51,7 @@ public final class Configuration {
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
     private final boolean isEmbedded;
+    private final Object rereading = new Object(); // guards the state of the loader
     private volatile Supplier<List<String>> users = List::of;
     private volatile Consumer<String> password = value -> {};
     private volatile List<SavePoint> savePoints = List.of();
@@ -173,13 +174,15 @@ public final class Configuration {
     }
 
     /**
-     * Returns what a restart would load now. Pipes keep the contents that they had at startup. Calls must not overlap.
+     * Returns what a restart would load now. Pipes keep the contents that they had at startup.
      *
      * @throws ConfigException if a file has become unreadable or invalid
      */
     public Configuration reread() {
         Configuration again = new Configuration(isEmbedded);
-        loader.accept(again);
+        synchronized (rereading) {
+            loader.accept(again);
+        }
         return again;
     }
 

@@ -137,6 +137,17 @@ class MigrationRestartsIT {
     }
 
     @Test
+    void roleIsNotSavedIfTheConfigurationWouldOverrideIt() throws IOException {
+        Node former = cairn();
+        Node node = cairn("--replicaof", "127.0.0.1", "" + former.port());
+        assertEquals("OK", node.text("SAVEROLE"));
+        node.follow(cairn());
+        String reply = node.reply("SAVEROLE");
+        assertTrue(reply.contains("'replicaof 127.0.0.1 " + former.port() + "'"), reply);
+        assertFalse(Files.exists(node.directory().resolve("REPLICAOF")));
+    }
+
+    @Test
     void savedRoleNeverDemotesAPrimaryAndIsNotGuessedIfCorrupt() throws IOException {
         Node primary = cairn();
         Node node = cairn();

@@ -292,7 +292,7 @@ public final class ReplicationService implements AutoCloseable {
                 .commands());
         commands.addAll(new WaitCommands(engine, replication).commands());
         commands.add(new QuorumCommand(replication).command());
-        commands.addAll(new RoleCommands(engine, replication, isInGroup).commands());
+        commands.addAll(new RoleCommands(engine, replication, configuration, isInGroup).commands());
         commands.addAll(new FailoverCommand(
                         engine, failover, replication, configuration.isYes(ClusterDirectives.ENABLED), isInGroup)
                 .commands());

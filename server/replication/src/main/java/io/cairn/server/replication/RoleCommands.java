@@ -11,6 +11,9 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.config.ConfigException;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Transaction;
 import java.io.IOException;
@@ -28,13 +31,15 @@ final class RoleCommands {
 
     private final Engine engine;
     private final Replication replication;
+    private final Configuration configuration;
     private final BooleanSupplier isInGroup;
 
     /** @param isInGroup whether the node has joined a standalone group, which then decides on its role */
-    RoleCommands(Engine engine, Replication replication, BooleanSupplier isInGroup) {
+    RoleCommands(Engine engine, Replication replication, Configuration configuration, BooleanSupplier isInGroup) {
         this.isInGroup = isInGroup;
         this.engine = engine;
         this.replication = replication;
+        this.configuration = configuration;
     }
 
     List<Command> commands() {
@@ -106,9 +111,15 @@ final class RoleCommands {
         if (link == null || !engine.options().log() || call.batch().hasSlots() || isInGroup.getAsBoolean()) {
             throw new CommandException("ERR SAVEROLE is only for a replica with a WAL, outside a cluster or a group");
         }
+        String primary = link.host() + " " + link.port();
         try {
-            new SavedRole(engine.options().directory()).save(link.host() + " " + link.port());
-        } catch (IOException e) {
+            String configured = configuration.reread().text(Directives.REPLICAOF);
+            if (!configured.isEmpty() && !configured.equalsIgnoreCase(primary)) {
+                throw new CommandException("ERR cannot save the role: 'replicaof " + configured
+                        + "' in the configuration file or on the command line would override it at a restart");
+            }
+            new SavedRole(engine.options().directory()).save(primary);
+        } catch (IOException | ConfigException e) {
             throw new CommandException("ERR cannot save the role: " + e.getMessage());
         }
         return Reply.OK;

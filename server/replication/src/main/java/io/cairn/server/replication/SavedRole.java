@@ -61,6 +61,7 @@ final class SavedRole {
                     && !LocalFiles.hasContent(file, content(primary).getBytes(UTF_8))) {
                 Files.deleteIfExists(file);
                 LocalFiles.sync(directory);
+                LOG.info("discarded the saved role, which no longer applies file={} replicaof=\"{}\"", file, primary);
             }
         } catch (IOException e) {
             LOG.warn("cannot delete the saved role file={}", file, e);

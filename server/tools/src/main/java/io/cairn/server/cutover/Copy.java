@@ -60,7 +60,7 @@ final class Copy {
         }
         if (refusal != null) {
             line.line("warning: " + target + " cannot save its role (" + refusal
-                    + "), and would restart as a second primary; keep clients away from it until the cut-over");
+                    + "), and may restart as a second primary; keep clients away from it until the cut-over");
         }
     }
 
