@@ -136,6 +136,7 @@ class CutOverFaultsIT {
         source.text("CONFIG", "SET", "maxmemory", 1000, "save", "");
         assertPrints(migrate("--no-scan", target, source).exited(3), "would evict keys", "would lose all data");
         source.text("CONFIG", "SET", "maxmemory", 0, "save", "3600 1");
+        target.text("ACL", "SETUSER", "default", "-saverole");
         assertPrints(
                 migrate("--cut-over", "--no-scan", target, source).exited(0), target + " cannot save its new role");
     }
@@ -225,6 +226,26 @@ class CutOverFaultsIT {
                 "--max-pause=200");
         assertPrints(run.exited(0), "the writes were resumed");
         assertEquals("3", target.text("INCR", "counter"));
+    }
+
+    /** Migrates to Cairn, so that the next run migrates back. */
+    private void prepareTheWayBack() {
+        run(Participant.Observer.NONE, "y", PATIENT).exited(0);
+        Node redis = source;
+        source = target;
+        target = redis;
+    }
+
+    @Test
+    void cairnSourceWithoutAFileRestartsAsAReplica() throws IOException {
+        prepareTheWayBack();
+        killAt("before " + source + " CLIENT UNPAUSE", PATIENT);
+        source.kill();
+        assertFalse(source.start().isPrimary());
+
+        run(Participant.Observer.NONE, "y", PATIENT).exited(0);
+        source.kill();
+        assertEquals("" + target.port(), source.start().field("master_port"));
     }
 
     @Test

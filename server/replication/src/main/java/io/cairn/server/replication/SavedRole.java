@@ -13,7 +13,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The primary that SAVEROLE has stored in the data directory. A replica without {@code replicaof} follows it after a
- * restart, instead of becoming a second primary. The next change of the role deletes the file.
+ * restart, instead of becoming a second primary. The next change of the role deletes the file. The exception
+ * is port 0, with which a migration fences its source: it stays while the node follows that host, so that the node has
+ * a saved role at every step of the cut-over.
  *
  * <pre>
  *   REPLICAOF := 'cairn-replicaof 1' LF host ' ' port LF
@@ -57,8 +59,8 @@ final class SavedRole {
     /** Deletes the file unless it names this primary. A failure is only logged, because a primary ignores the file. */
     void keepOnlyFor(String primary) {
         try {
-            if (Files.exists(file)
-                    && !LocalFiles.hasContent(file, content(primary).getBytes(UTF_8))) {
+            String fence = primary.replaceFirst(" [0-9]+$", " 0");
+            if (Files.exists(file) && !names(primary) && !names(fence)) {
                 Files.deleteIfExists(file);
                 LocalFiles.sync(directory);
                 LOG.info("discarded the saved role, which no longer applies file={} replicaof=\"{}\"", file, primary);
@@ -66,6 +68,10 @@ final class SavedRole {
         } catch (IOException e) {
             LOG.warn("cannot delete the saved role file={}", file, e);
         }
+    }
+
+    private boolean names(String primary) throws IOException {
+        return LocalFiles.hasContent(file, content(primary).getBytes(UTF_8));
     }
 
     private static String content(String primary) {

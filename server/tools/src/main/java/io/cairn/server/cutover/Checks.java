@@ -121,7 +121,7 @@ final class Checks {
                     source + " waits for the other members of its former quorum",
                     "if it was their primary, run QUORUM FORCE");
         }
-        if (source.info("server").text("config_file").isEmpty()) {
+        if (source.info("server").text("config_file").isEmpty() && !source.hasCommand("saverole")) {
             findings.warning(
                     source + " has no configuration file, so its new role cannot be saved",
                     "after the cut-over, do not let it restart as a primary");

@@ -77,7 +77,7 @@ final class CutOver {
             return null;
         }
         source.change("REPLICAOF", successor.address().host(), "0");
-        source.saveRole(); // a refusal recurs, and is reported, when the final role is saved
+        source.saveDemotion(); // a refusal recurs, and is reported, when the final role is saved
         ReplicationState last = source.state();
         if (!awaitSuccessor(last, pause) || new TargetFiles(successor).mayLackAof()) {
             return null;
@@ -188,7 +188,7 @@ final class CutOver {
 
     /** Saves the role of the source, and waits for the replicas of the new primary. Clients are served meanwhile. */
     void finish() throws IOException, InterruptedException {
-        String refusal = source.saveRole();
+        String refusal = source.saveDemotion();
         if (refusal != null) {
             console.say("warning: " + source + " cannot save its new role (" + refusal
                     + "), and would restart as a second primary; add \"replicaof "

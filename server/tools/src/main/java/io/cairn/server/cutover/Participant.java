@@ -113,6 +113,17 @@ final class Participant implements Closeable {
             // A node of a group would keep the line after it has joined, and obey it once it has left.
             return info("cluster").has("group_enabled") ? "it lacks SAVEROLE" : saveRole();
         }
+        return saveRoleInDirectory();
+    }
+
+    /** Like {@link #saveRole}, for a demoted primary. Without a writable file, Cairn uses its data directory. */
+    @Nullable
+    String saveDemotion() throws IOException {
+        String refusal = saveRole();
+        return refusal != null && hasCommand("saverole") ? saveRoleInDirectory() : refusal;
+    }
+
+    private @Nullable String saveRoleInDirectory() throws IOException {
         try {
             change("SAVEROLE");
             return null;
