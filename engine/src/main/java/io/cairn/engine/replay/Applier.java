@@ -237,7 +237,7 @@ public final class Applier {
                     keyspace.state().offset(),
                     e);
             if (++memoryFailures == MAX_MEMORY_FAILURES) {
-                stop(keyspace, "", e.toString(), false);
+                stop(keyspace, "", e.toString(), true);
             }
         } catch (StoreFullException e) {
             closeReplay();
@@ -253,7 +253,7 @@ public final class Applier {
                 logDiskError(e.toString());
             } else {
                 LOG.error("failed to apply the WAL", e);
-                stop(keyspace, "", e.toString(), e instanceof CorruptWalException);
+                stop(keyspace, "", e.toString(), true); // a promotion would fail in the same way
             }
         }
         return false;

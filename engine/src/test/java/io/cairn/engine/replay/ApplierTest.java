@@ -20,6 +20,8 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.testing.LiveDirectory;
@@ -286,6 +288,21 @@ class ApplierTest {
             observer = step -> {};
             applyAll(engine);
             assertEquals("1", value(engine, 0, "a"));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void corruptRowsOrAMalformedStreamPreventAPromotion(boolean isInRows) throws IOException {
+        try (Engine engine = replica(false)) {
+            intake(engine).append(bytes(SET_A), 0);
+            observer = step -> {
+                if (step == Step.BEFORE_APPLY) {
+                    throw isInRows ? new CorruptStoreException("simulated") : new ProtocolException("simulated");
+                }
+            };
+            assertFalse(engine.applier().runOnce(1000));
+            assertTrue(Objects.requireNonNull(engine.applier().stopped()).preventsPromotion());
         }
     }
 
