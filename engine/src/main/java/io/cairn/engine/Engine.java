@@ -322,7 +322,12 @@ public final class Engine implements Closeable {
 
     /** Like {@link #promote()}, with a listener, which is also called if this node is a primary already. */
     public void promote(PromotionListener listener) {
-        history.promote(listener);
+        history.promote(true, listener);
+    }
+
+    /** Like {@link #promote(PromotionListener)}, but truncates the rest of the WAL without trying to apply it. */
+    public void promoteAtAppliedOffset(PromotionListener listener) {
+        history.promote(false, listener);
     }
 
     /**

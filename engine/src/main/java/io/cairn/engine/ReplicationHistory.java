@@ -86,13 +86,14 @@ final class ReplicationHistory {
         });
     }
 
-    void promote(PromotionListener listener) {
+    void promote(boolean appliesRest, PromotionListener listener) {
         active.exclusively(() -> {
             if (!active.isReplica()) {
                 listener.accepted(false);
                 return;
             }
-            boolean isFullyApplied = applyRest(context.keyspace());
+            Keyspace keyspace = context.keyspace();
+            boolean isFullyApplied = keyspace.lagBytes() == 0 || (appliesRest && applyRest(keyspace));
             listener.accepted(!isFullyApplied);
             WalIdentity next = active.identity().continuedAs(options.newId().get(), active.applied());
             if (isFullyApplied) {
@@ -131,9 +132,6 @@ final class ReplicationHistory {
 
     /** Applies the rest of the WAL on the calling thread. Returns false if a command cannot be executed. */
     private boolean applyRest(Keyspace keyspace) {
-        if (keyspace.lagBytes() == 0) {
-            return true;
-        }
         try (Replay rest = new Replay(keyspace, control, executor, (offset, isSynced) -> {})) {
             while (rest.applyChunk(CHUNK_BYTES)) {
                 // Each call applies one chunk.

@@ -1,6 +1,7 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.PromotionListener;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.rows.StorageException;
@@ -368,28 +369,35 @@ public final class Replication {
      * <p>If a promotion throws before the role has changed, the node goes on as the replica that it was.
      */
     public void promote() {
-        promote(() -> {
-            if (leader.phase() == Leader.Phase.STOPPED) {
-                leader.start();
-            }
-        });
+        promoteWith(engine::promote, this::startLeaderIfStopped);
+    }
+
+    private void startLeaderIfStopped() {
+        if (leader.phase() == Leader.Phase.STOPPED) {
+            leader.start();
+        }
     }
 
     /** Promotes this node after an election that the cluster has held for an epoch, with the reports it collected. */
     public void promote(Epoch epoch, Collection<Report> reports) {
-        promote(() -> leader.start(epoch, reports));
+        promoteWith(engine::promote, () -> leader.start(epoch, reports));
     }
 
     /** Promotes this node without an election, which loses the writes that none of the reporting nodes has. */
     public void promoteByForce(Collection<Report> reports) {
-        promote(() -> leader.startByForce(reports));
+        promoteWith(engine::promote, () -> leader.startByForce(reports));
     }
 
     /**
-     * Stops replicating and leaves the group, because this node's data is about to be discarded. Call {@link #promote}
-     * next.
+     * Leaves the group and becomes a primary whose data is about to be discarded. A {@link #promotionRefusal} does not
+     * prevent that, because the WAL is truncated where it cannot be applied.
      */
-    public void leaveGroup() {
+    public void detach() {
+        leaveGroup();
+        promoteWith(engine::promoteAtAppliedOffset, this::startLeaderIfStopped);
+    }
+
+    private void leaveGroup() {
         engine.context().exclusively(() -> {
             leader.stop();
             stopFetch();
@@ -417,7 +425,7 @@ public final class Replication {
         });
     }
 
-    private void promote(Runnable startLeader) {
+    private void promoteWith(Consumer<PromotionListener> ofEngine, Runnable startLeader) {
         if (!engine.context().isExclusive()) {
             settle();
         }
@@ -427,7 +435,7 @@ public final class Replication {
             }
             boolean isManual = !isManaged.getAsBoolean();
             try {
-                promoteEngine(() -> {
+                promoteEngine(ofEngine, () -> {
                     if (isManual && (link != null || leader.phase() == Leader.Phase.STOPPED)) {
                         promotion.promoting();
                     }
@@ -462,10 +470,10 @@ public final class Replication {
     }
 
     /** Runs {@code prepare} only once the engine has accepted the promotion. */
-    private void promoteEngine(Runnable prepare) {
+    private void promoteEngine(Consumer<PromotionListener> ofEngine, Runnable prepare) {
         boolean wasReplica = engine.isReplica();
         try {
-            engine.promote(truncatesWal -> {
+            ofEngine.accept(truncatesWal -> {
                 prepare.run();
                 if (truncatesWal) {
                     voter.forgetProgress();
@@ -516,7 +524,7 @@ public final class Replication {
             }
             long end = engine.offset();
             try {
-                promoteEngine(() -> {});
+                promoteEngine(engine::promote, () -> {});
             } catch (StorageException | UncheckedIOException e) {
                 LOG.error("cannot lead with the fetched writes, retrying reason=\"{}\"", e.getMessage());
                 ended.endAgain();

@@ -24,6 +24,8 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replica that refuses a promotion stays the replica that it was. */
 class RefusedPromotionIT {
@@ -181,17 +183,37 @@ class RefusedPromotionIT {
         assertFollows(replica, primary);
     }
 
-    @Test
-    void clusterReplicaRefusesEveryWayToLead() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"RESET", "REPLICATE NO ONE"})
+    @Tag("full")
+    void stoppedClusterReplicaCanDiscardItsData(String words) throws IOException {
+        Node replica = stoppedClusterReplica();
+
+        assertEquals("OK", replica.text((Object[]) ("CLUSTER " + words).split(" ")));
+
+        replica.awaitInfo("role:master");
+        replica.awaitReply("0", "DBSIZE");
+        replica.kill();
+        assertTrue(replica.start().isPrimary());
+        assertEquals(0L, replica.call("DBSIZE"));
+    }
+
+    private Node stoppedClusterReplica() throws IOException {
         NodeGroup nodes = testbed.add(
                 List.of(Program.IN_PROCESS, SMALL_HEAP),
                 Presets.cluster(Presets.NEVER_MILLIS, "--shutdown-timeout", "0"));
         Cluster.create(nodes.start(), 1);
         Node replica = nodes.get(1);
+        nodes.get(0).text("SET", "small", "applied");
         writeTooMuchForASmallHeap(nodes.get(0));
         replica.awaitInfo(REMEDY);
+        return replica;
+    }
 
-        for (String words : List.of("FAILOVER", "FAILOVER FORCE", "FAILOVER TAKEOVER", "RESET", "REPLICATE NO ONE")) {
+    @Test
+    void clusterReplicaRefusesEveryWayToLead() throws IOException {
+        Node replica = stoppedClusterReplica();
+        for (String words : List.of("FAILOVER", "FAILOVER FORCE", "FAILOVER TAKEOVER")) {
             assertRefused(replica, REMEDY, (Object[]) ("CLUSTER " + words).split(" "));
             assertTrue(replica.text("CLUSTER", "NODES").contains("myself,slave"), words);
         }

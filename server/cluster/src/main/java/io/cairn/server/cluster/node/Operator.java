@@ -157,7 +157,6 @@ final class Operator {
         require(
                 wasReplica || ports.slots().isEmpty(),
                 "CLUSTER RESET can't be called with master nodes containing keys");
-        requirePromotable();
         manualFailover.end();
         nodes.others().forEach(nodes::remove);
         nodes.ownAll(myself, null);
@@ -195,7 +194,6 @@ final class Operator {
     void detach() {
         KnownNode myself = nodes.myself();
         if (myself.isReplica()) {
-            requirePromotable();
             manualFailover.end();
             myself.bePrimary();
             myself.shard(KnownNodes.newId(ports.random()));

@@ -468,7 +468,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     public void promote(Promotion promotion, Runnable promoted, Runnable refused) {
         changeRole(0, roleChanges.incrementAndGet(), () -> {
             String refusal = promotionRefusal();
-            if (refusal != null) {
+            if (refusal != null && promotion != Promotion.Unelected.DETACHED) {
                 LOG.error("this node stays a replica reason=\"{}\"", refusal);
                 done(refused);
                 return;
@@ -503,8 +503,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         } else if (promotion instanceof Promotion.Forced forced) {
             node.promoteByForce(forced.reports());
         } else if (promotion == Promotion.Unelected.DETACHED) {
-            node.leaveGroup();
-            node.promote();
+            node.detach();
         } else {
             node.promote();
         }
