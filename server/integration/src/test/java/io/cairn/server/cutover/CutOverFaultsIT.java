@@ -249,6 +249,36 @@ class CutOverFaultsIT {
     }
 
     @Test
+    void wayBackSavesAgainAfterAnotherFullResync() throws IOException {
+        prepareTheWayBack();
+        target.text("CONFIG", "SET", "repl-diskless-load", "swapdb");
+        Action resync = () -> {
+            target.promote();
+            target.text("SET", "counter", "diverged");
+            source.text("INCR", "counter");
+            target.follow(source);
+        };
+        run(once("after " + target + " BGSAVE", resync), "n", PATIENT).exited(0);
+        source.kill();
+        target.kill();
+        assertEquals("2", target.start().text("GET", "counter"));
+    }
+
+    @Test
+    void wayBackNamesAnAofRewriteInProgress() throws IOException {
+        prepareTheWayBack();
+        Action begin = () -> target.text("CONFIG", "SET", "rdb-key-save-delay", 600_000_000, "appendonly", "yes");
+        Action end = () -> target.text("CONFIG", "SET", "rdb-key-save-delay", 0, "appendonly", "no");
+        Participant.Observer rewrite = once("before " + fence(), begin);
+        Participant.Observer cancel = once("after " + source + " CLIENT UNPAUSE", end);
+        Participant.Observer both = event -> {
+            rewrite.at(event);
+            cancel.at(event);
+        };
+        assertPrints(run(both, "y", PATIENT).exited(0), "has not finished rewriting its AOF");
+    }
+
+    @Test
     void restoresTheSourceIfThePromotionIsRefused() throws IOException {
         Action forbid = () -> target.text("ACL", "SETUSER", "default", "-replicaof");
         assertPrints(run(once("after " + fence(), forbid), "y", PATIENT).exited(1), "NOPERM", "is still the primary");

@@ -38,13 +38,26 @@ final class Copy {
                 }
             }
             for (Participant target : move.targets()) {
-                awaitLink(target);
-                awaitIndexes(target);
-                progress = "waiting for " + target + " to save the data";
-                new TargetFiles(target).await();
-                awaitOffset(target, line);
+                awaitSavedCopy(target, line);
             }
         }
+    }
+
+    /** Another full resync outdates the file of a Redis or Valkey, so the waits are then repeated. */
+    private void awaitSavedCopy(Participant target, ProgressLine line) throws IOException, InterruptedException {
+        long resyncs;
+        do {
+            resyncs = fullResyncs();
+            awaitLink(target);
+            awaitIndexes(target);
+            progress = "waiting for " + target + " to save the data";
+            new TargetFiles(target).await();
+            awaitOffset(target, line);
+        } while (!target.isCairn() && fullResyncs() != resyncs);
+    }
+
+    private long fullResyncs() throws IOException {
+        return move.source().info("stats").number("sync_full");
     }
 
     /** An earlier run may have ended between attaching a target and saving its role. */

@@ -21,6 +21,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The source is never promoted once the successor may have been, by this run or an earlier one.
  */
 final class CutOver {
+    /** How an attempt has ended. Unless it is complete, the source accepts writes again. */
+    enum Outcome {
+        COMPLETE,
+        SUCCESSOR_LAGS,
+        AOF_INCOMPLETE
+    }
+
     private static final String CLIENT_NAME = "cairn-migrate";
     private static final long PAUSE_MARGIN_MILLIS = 2_000;
     private static final long DISCONNECT_MILLIS = 2_000;
@@ -39,22 +46,24 @@ final class CutOver {
         this.console = console;
     }
 
-    /** Starts at the first step. Returns false if the successor was too slow, and the source accepts writes again. */
-    boolean attempt() throws IOException, InterruptedException {
+    /** Starts at the first step. */
+    Outcome attempt() throws IOException, InterruptedException {
         claim();
         if (!source.state().isPrimary()) {
             throw new ToolException(source + " is no longer a primary", "repeat this command");
         }
         TimeLimit pause = new TimeLimit(move.maxPauseMillis());
         ReplicationState last;
+        boolean mayLackAof;
         try {
             last = pauseAndFence(pause);
+            mayLackAof = last != null && new TargetFiles(successor).mayLackAof();
         } catch (IOException e) {
             throw restoredAfter(e);
         }
-        if (last == null) {
+        if (last == null || mayLackAof) {
             restore();
-            return false;
+            return mayLackAof ? Outcome.AOF_INCOMPLETE : Outcome.SUCCESSOR_LAGS;
         }
         try {
             successor.change("REPLICAOF", "NO", "ONE");
@@ -67,7 +76,7 @@ final class CutOver {
         }
         serve();
         console.line("writes were paused for %,d ms", pause.elapsedMillis());
-        return true;
+        return Outcome.COMPLETE;
     }
 
     /** Returns the final state of the source, or null if the successor does not reach it in time. */
@@ -79,7 +88,7 @@ final class CutOver {
         source.change("REPLICAOF", successor.address().host(), "0");
         source.saveDemotion(); // a refusal recurs, and is reported, when the final role is saved
         ReplicationState last = source.state();
-        if (!awaitSuccessor(last, pause) || new TargetFiles(successor).mayLackAof()) {
+        if (!awaitSuccessor(last, pause)) {
             return null;
         }
         if (hasSkippedCommands()) {

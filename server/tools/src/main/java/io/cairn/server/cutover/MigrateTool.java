@@ -161,18 +161,26 @@ public final class MigrateTool implements Callable<Integer> {
             console.line("%s is still the primary; to switch, repeat this command with --cut-over", move.source());
             return ExitStatus.SUCCESS;
         }
+        String remedy = "";
         for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
             if (!checks.pass(false)) { // hours may have passed
                 return ExitStatus.PROBLEM_FOUND;
             }
             copy.run();
-            if (uninterrupted(cutOver::attempt)) {
+            CutOver.Outcome outcome = uninterrupted(cutOver::attempt);
+            if (outcome == CutOver.Outcome.COMPLETE) {
                 return finish(move, cutOver);
             }
-            console.say(move.successor() + " did not catch up within " + maxPauseMillis
-                    + " ms, so the writes were resumed");
+            if (outcome == CutOver.Outcome.AOF_INCOMPLETE) {
+                console.say(move.successor() + " has not finished rewriting its AOF, so the writes were resumed");
+                remedy = "set auto-aof-rewrite-percentage 0 on " + move.successor() + " until the cut-over";
+            } else {
+                console.say(move.successor() + " did not catch up within " + maxPauseMillis
+                        + " ms, so the writes were resumed");
+                remedy = "slow down the writers, or raise --max-pause";
+            }
         }
-        throw new ToolException(move.source() + " is still the primary", "slow down the writers, or raise --max-pause");
+        throw new ToolException(move.source() + " is still the primary", remedy);
     }
 
     private int finish(Move move, CutOver cutOver) throws IOException, InterruptedException {
@@ -218,12 +226,12 @@ public final class MigrateTool implements Callable<Integer> {
         return answer != null && answer.strip().matches("(?i)y|yes");
     }
 
-    private interface Steps {
-        boolean run() throws IOException, InterruptedException;
+    private interface Steps<T> {
+        T run() throws IOException, InterruptedException;
     }
 
     /** Delays the exit after Ctrl-C or SIGTERM, which could otherwise leave no primary. */
-    private boolean uninterrupted(Steps steps) throws IOException, InterruptedException {
+    private <T> T uninterrupted(Steps<T> steps) throws IOException, InterruptedException {
         Semaphore done = new Semaphore(0);
         Interruption interruption = Interruption.runs(() -> {
             console.say("interrupted; ending the pause first. Repeat this command to complete the migration");
