@@ -17,9 +17,12 @@ public record RowRange(Family family, byte[] from, byte[] to) {
         if (range == null) {
             return new RowRange(family, key, RowCursor.successor(key));
         }
-        return range.contains(key)
-                ? range
-                : new RowRange(family, Gaps.min(range.from, key), Gaps.max(range.to, RowCursor.successor(key)));
+        if (range.contains(key)) {
+            return range;
+        }
+        return Arrays.compareUnsigned(key, range.from) < 0
+                ? new RowRange(family, key, range.to)
+                : new RowRange(family, range.from, RowCursor.successor(key));
     }
 
     /** Whether a key lies within this range. */

@@ -200,15 +200,10 @@ public final class BatchNeeds {
         return isLimited ? limitBytes - Math.max(0, heapBytes - slackBytes) : maxHeapBytes() - heapBytes;
     }
 
-    /**
-     * Records a spill, after which the keys and commands hold this much, and returns all that stays counted. The shared
-     * heap stays reserved for the next changes.
-     */
-    long spilled(long bytes) {
+    /** Records a spill, after which the batch holds this much. The shared heap stays reserved for the next changes. */
+    void spilled(long bytes) {
         loadedBytes = 0;
-        changedBytes = Math.min(changedBytes, bytes); // a spill never refuses what would fit without it
-
-        return changedBytes;
+        changedBytes = bytes;
     }
 
     /** Returns whether the batch has changed so much that it should commit before the next command. */

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.heap.HeapLimit;
@@ -30,7 +31,13 @@ final class BatchSpill {
 
     private static final long UNSPILLED_BYTES = HeapLimit.UNSPILLED_ROWS.bytes();
 
-    private final CommandBatch batch;
+    private final EngineContext context;
+    private final KeyspaceAccess access;
+    private final MetaOverlay metas;
+    private final RowOverlays rows;
+    private final BatchEffects log;
+    private final UndoLog undo;
+
     private @Nullable Spill spill;
     private @Nullable RowSizes sizes;
     private int count;
@@ -40,15 +47,26 @@ final class BatchSpill {
     private boolean isLogged;
     private @Nullable String refusal;
 
-    BatchSpill(CommandBatch batch) {
-        this.batch = batch;
+    BatchSpill(
+            EngineContext context,
+            KeyspaceAccess access,
+            MetaOverlay metas,
+            RowOverlays rows,
+            BatchEffects log,
+            UndoLog undo) {
+        this.context = context;
+        this.access = access;
+        this.metas = metas;
+        this.rows = rows;
+        this.log = log;
+        this.undo = undo;
     }
 
     /** See {@link CommittableBatch#allowSpill}. */
-    void allow(boolean logs) {
+    void allow(boolean logs, boolean hasChangedLayout) {
         isAllowed = true;
         isLogged = logs;
-        isFirstUnit = spill == null && batch.metas.size() == 0 && batch.rows.isEmpty() && !batch.layout.isChanged();
+        isFirstUnit = spill == null && metas.size() == 0 && rows.isEmpty() && !hasChangedLayout;
         refusal = null;
     }
 
@@ -80,73 +98,75 @@ final class BatchSpill {
         return isAllowed ? refusal : null;
     }
 
-    /** See {@link CommandBatch#spillIfLarge}. */
-    void ifLarge() {
-        long bytes = batch.needs.uncommittedBytes() - keptBytes;
-        if (isAllowed && (bytes > FORCED_BYTES || isLarge(bytes)) && isPossible()) {
-            if (!isFirstUnit || !batch.mayWaitForDisk()) {
-                throw WouldBlockException.INSTANCE;
-            }
-            spill();
+    /**
+     * Returns whether the batch should {@link #spill} now. Most of its limit stays free, for the next command and for other
+     * clients.
+     *
+     * @throws WouldBlockException if the unit must first be retried in a batch of its own
+     */
+    boolean isDue(long heldBytes, long limitBytes) {
+        long bytes = heldBytes - keptBytes;
+        boolean isLarge =
+                bytes > LargeRows.THRESHOLD_BYTES && bytes > Math.min(UNSPILLED_BYTES, (limitBytes - keptBytes) / 4);
+        boolean isDue = isAllowed && (isLarge || bytes > FORCED_BYTES) && isPossible();
+        if (isDue && !(isFirstUnit && access.mayWaitForDisk())) {
+            throw WouldBlockException.INSTANCE;
         }
-    }
-
-    /** Most of the unit's limit stays free, for the next command and for other clients. */
-    private boolean isLarge(long bytes) {
-        return bytes > BatchNeeds.SMALL_BYTES
-                && bytes > Math.min(UNSPILLED_BYTES, (batch.needs.limitOfChanges() - keptBytes) / 4);
+        return isDue;
     }
 
     /** A corrupt store cannot ingest files. */
     private boolean isPossible() {
-        if (!(batch.current().store() instanceof DiskStore disk)
+        if (!(access.keyspace().store() instanceof DiskStore disk)
                 || !disk.corruption().files().isEmpty()) {
             return false;
         }
         if (isLogged && spill == null && refusal == null) {
-            refusal = batch.context.admission().spillRefusal();
+            refusal = context.admission().spillRefusal();
         }
         return refusal == null;
     }
 
     /** Fails a unit that this node would log, if a replica has no {@link Slices} and no spills. */
     void requireAtReplicas() {
-        String replica = isLogged ? batch.context.admission().spillRefusal() : null;
+        String replica = isLogged ? context.admission().spillRefusal() : null;
         if (replica != null) {
-            throw new BatchTooLargeException(batch.needs.maxHeapBytes(), replica);
+            throw new BatchTooLargeException(context.settings().maxHeapBytes(), replica);
         }
     }
 
     /** Completes the spill of a batch that is about to commit, if it has one. */
-    void beforeCommit() {
+    void beforeCommit(long heldBytes) {
 
-        if (spill != null || (batch.needs.uncommittedBytes() > FORCED_BYTES && isPossible())) {
+        if (spill != null || (heldBytes > FORCED_BYTES && isPossible())) {
             spillElements();
         }
     }
 
-    private void spill() {
+    /** Spills, and returns how much of the heap that the batch held stays counted. */
+    long spill(long heldBytes) {
         count++; // first, so that the rollback after a failure discards everything
-        batch.undo.clear();
-        long keyBytes = batch.metas.park(spillElements());
-        keptBytes = batch.needs.spilled(keyBytes + batch.log.effectBytes());
-        batch.access.avoidDiskUnderLock(false);
-        batch.context.steps().at(Step.SPILLED);
+        undo.clear();
+        long keyBytes = metas.park(spillElements());
+        keptBytes = Math.min(heldBytes, keyBytes + log.effectBytes()); // so it never refuses what would fit without it
+
+        access.avoidDiskUnderLock(false);
+        context.steps().at(Step.SPILLED);
+        return keptBytes;
     }
 
     private Spill spillElements() {
-        Keyspace keyspace = batch.current();
+        Keyspace keyspace = access.keyspace();
         Spill into = spill == null
-                ? keyspace.diskStore().newSpill(batch.context.admission().reservedDiskBytes())
+                ? keyspace.diskStore().newSpill(context.admission().reservedDiskBytes())
                 : spill;
         spill = into;
         LiveSize size = keyspace.liveSize();
         if (size != null) {
             sizes = sizes == null ? size.newSizes() : sizes;
-            batch.rows.addChanges(sizes);
+            rows.addChanges(sizes);
         }
-        batch.rows.spillTo(
-                into, keyspace.store().newBatch(), batch.context.watches().listeners());
+        rows.spillTo(into, keyspace.store().newBatch(), context.watches().listeners());
         return into;
     }
 

@@ -58,7 +58,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     private final Isolation isolation;
     final BatchEvents events;
     final BatchNeeds needs = new BatchNeeds(this);
-    final BatchSpill spill = new BatchSpill(this);
+    final BatchSpill spill;
     private final KeyLookups lookups = new KeyLookups();
     private final RowAccess rowAccess;
 
@@ -72,6 +72,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         this.access = new KeyspaceAccess(context, owner, mayWaitForDisk, held, dryRun);
         this.log = new BatchEffects(new WalBuffer(!mayWaitForDisk));
         this.mode = new BatchMode(context);
+        this.spill = new BatchSpill(context, access, metas, rows, log, undo);
         this.rowAccess = new RowAccess(
                 access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys, new ParallelReads(context)::run);
         this.isolation = new Isolation(this, context.latestReadMicros);
@@ -219,7 +220,9 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * @throws WouldBlockException if the unit must be retried in a batch of its own
      */
     public void spillIfLarge() {
-        spill.ifLarge();
+        if (spill.isDue(needs.uncommittedBytes(), needs.limitOfChanges())) {
+            needs.spilled(spill.spill(needs.uncommittedBytes()));
+        }
     }
 
     // ---- keys

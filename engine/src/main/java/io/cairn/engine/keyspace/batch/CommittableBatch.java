@@ -118,7 +118,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 log.close();
             }
             if (isDirty()) {
-                spill.beforeCommit();
+                spill.beforeCommit(needs.uncommittedBytes());
                 Commit commit = changes.of(current, replayedTo, mode.nowMillis(), access.isExclusive(), spill);
                 Spill spilled = spill.rows();
                 if (spilled == null) {
@@ -459,7 +459,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
      * @param isLogged whether this node logs the unit, rather than replays it
      */
     public void allowSpill(boolean isLogged) {
-        spill.allow(isLogged);
+        spill.allow(isLogged, layout.isChanged());
     }
 
     /** Keeps the rest of the unit from spilling, so that each of its further commands can be rolled back alone. */

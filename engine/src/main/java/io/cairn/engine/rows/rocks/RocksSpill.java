@@ -11,7 +11,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
-import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
@@ -161,9 +160,9 @@ public final class RocksSpill implements Spill {
         byte[] value = row;
         if (row != RowChanges.DELETED) {
             puts.put(family, RowRange.including(puts.get(family), family, key));
-            value = prefixed(PUT, family == Family.META && SplitRow.isLong(row) ? SplitRow.head(row) : row);
+            value = SpillCursor.prefixed(PUT, family == Family.META && SplitRow.isLong(row) ? SplitRow.head(row) : row);
         }
-        part.put(prefixed(family.id(), key), value);
+        part.put(SpillCursor.prefixed(family.id(), key), value);
     }
 
     @Override
@@ -211,8 +210,8 @@ public final class RocksSpill implements Spill {
     @Override
     public byte @Nullable [] find(Family family, byte[] key) {
         RowRange changed = changes.get(family);
-        byte[] value = changed != null && changed.contains(key) ? get(prefixed(family.id(), key)) : null;
-        return value == null ? null : row(value);
+        byte[] value = changed != null && changed.contains(key) ? get(SpillCursor.prefixed(family.id(), key)) : null;
+        return value == null ? null : SpillCursor.row(value);
     }
 
     @Override
@@ -224,14 +223,8 @@ public final class RocksSpill implements Spill {
         try {
             return db.get(key);
         } catch (RocksDBException e) {
-            throw readFailure(e);
+            throw SpillCursor.readFailure(e);
         }
-    }
-
-    /** A corrupt temporary file says nothing about the store, so it is an ordinary failure. */
-    static StorageException readFailure(RocksDBException e) {
-        return new StorageException(
-                "row store could not read the temporary files of a large write: " + e.getMessage(), e);
     }
 
     @Override
@@ -257,17 +250,6 @@ public final class RocksSpill implements Spill {
     @Override
     public Map<Family, Path> files() {
         return files;
-    }
-
-    static byte[] prefixed(int first, byte[] rest) {
-        byte[] all = new byte[1 + rest.length];
-        all[0] = (byte) first;
-        System.arraycopy(rest, 0, all, 1, rest.length);
-        return all;
-    }
-
-    static byte[] row(byte[] value) {
-        return value.length == 0 ? RowChanges.DELETED : Arrays.copyOfRange(value, 1, value.length);
     }
 
     private static byte[] parkedKey(long number) {

@@ -3,6 +3,7 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.StorageException;
 import java.util.Arrays;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -38,16 +39,15 @@ final class SpillCursor implements RowCursor {
         this.family = family;
         this.isDeleted = isDeleted;
         this.onClose = onClose;
-        this.lower = new Slice(RocksSpill.prefixed(family.id(), from));
-        this.upper =
-                new Slice(to == null ? new byte[] {(byte) (family.id() + 1)} : RocksSpill.prefixed(family.id(), to));
+        this.lower = new Slice(prefixed(family.id(), from));
+        this.upper = new Slice(to == null ? new byte[] {(byte) (family.id() + 1)} : prefixed(family.id(), to));
         this.options = new ReadOptions().setIterateLowerBound(lower).setIterateUpperBound(upper);
         this.iterator = db.newIterator(options);
     }
 
     @Override
     public void seek(byte[] target) {
-        move(at -> at.seek(RocksSpill.prefixed(family.id(), target)));
+        move(at -> at.seek(prefixed(family.id(), target)));
     }
 
     @Override
@@ -62,7 +62,7 @@ final class SpillCursor implements RowCursor {
 
     @Override
     public void seekForPrev(byte[] target) {
-        move(at -> at.seekForPrev(RocksSpill.prefixed(family.id(), target)));
+        move(at -> at.seekForPrev(prefixed(family.id(), target)));
     }
 
     @Override
@@ -91,7 +91,7 @@ final class SpillCursor implements RowCursor {
         try {
             iterator.status();
         } catch (RocksDBException e) {
-            throw RocksSpill.readFailure(e);
+            throw readFailure(e);
         }
     }
 
@@ -110,7 +110,7 @@ final class SpillCursor implements RowCursor {
 
     @Override
     public byte[] value() {
-        return isDeleted.test(key()) ? RowChanges.DELETED : RocksSpill.row(iterator.value());
+        return isDeleted.test(key()) ? RowChanges.DELETED : row(iterator.value());
     }
 
     @Override
@@ -122,5 +122,22 @@ final class SpillCursor implements RowCursor {
                 iterator) {
             onClose.accept(this);
         }
+    }
+
+    /** A corrupt temporary file says nothing about the store, so it is an ordinary failure. */
+    static StorageException readFailure(RocksDBException e) {
+        return new StorageException(
+                "row store could not read the temporary files of a large write: " + e.getMessage(), e);
+    }
+
+    static byte[] prefixed(int first, byte[] rest) {
+        byte[] all = new byte[1 + rest.length];
+        all[0] = (byte) first;
+        System.arraycopy(rest, 0, all, 1, rest.length);
+        return all;
+    }
+
+    static byte[] row(byte[] value) {
+        return value.length == 0 ? RowChanges.DELETED : Arrays.copyOfRange(value, 1, value.length);
     }
 }

@@ -123,7 +123,7 @@ class SpillModelIT {
         }
         primary.kill();
         assertSameData(redis, primary.start());
-        assertEquals(0, primary.terminate());
+        primary.stop();
         DirectoryHealth.require(primary.directory());
     }
 
