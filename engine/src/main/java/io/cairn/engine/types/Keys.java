@@ -1,6 +1,5 @@
 package io.cairn.engine.types;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
@@ -9,7 +8,6 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.ScoreKeys;
 import io.cairn.engine.types.spi.DataType;
-import io.cairn.engine.types.string.Strings;
 import java.nio.ByteBuffer;
 
 /**
@@ -28,9 +26,6 @@ public final class Keys {
     public static byte[] copy(CommandBatch batch, byte[] row) {
         if (!MetaRow.inRows(row)) {
             return row.clone();
-        }
-        if (MetaRow.type(row) == ValueType.STRING) {
-            batch.needs().requireHeap(Strings.length(row));
         }
         long from = MetaRow.version(row);
         try (NewRows rows = new NewRows(batch, countRows(batch, from))) {

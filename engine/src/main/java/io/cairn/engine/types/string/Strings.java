@@ -122,7 +122,11 @@ public final class Strings {
             batch.set(db, key, MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value));
             return;
         }
-        batch.needs().requireHeap(length);
+        boolean isReplayed = batch.mode().isStreaming();
+        if (!isReplayed) {
+            batch.needs().requireHeap(length); // A primary may have to log the value.
+        }
+        long heldBytes = batch.needs().heldBytes();
         long version = batch.rows().newVersion();
         for (long at = 0; at < length; at += COMPOSED_CHUNKS * CHUNK_BYTES) {
             byte[] part = source.part(at, (int) Math.min(length - at, COMPOSED_CHUNKS * CHUNK_BYTES));
@@ -131,6 +135,10 @@ public final class Strings {
                 if (!isZero(chunk)) {
                     batch.rows().put(Family.ROWS, chunkKey(version, (at + from) / CHUNK_BYTES), chunk);
                 }
+            }
+            batch.needs().heldBytes(heldBytes); // The sources of this part are no longer needed.
+            if (isReplayed) {
+                batch.spillIfLarge();
             }
         }
         batch.set(db, key, chunkedRow(version, length, MetaRow.NO_EXPIRY));

@@ -80,7 +80,7 @@ enum BitOperation {
 
     /** Logs the resulting value for the operations that older replicas do not support. */
     private void log(Call call, byte[] destination, long length) {
-        if (compareTo(NOT) <= 0) {
+        if (compareTo(NOT) <= 0 || call.batch().mode().isStreaming()) {
             call.changed();
             return;
         }
