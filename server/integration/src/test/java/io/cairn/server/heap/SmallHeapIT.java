@@ -339,7 +339,8 @@ final class SmallHeapIT {
                         for i = 5001, 5150 do redis.call('LREM', 'l', 1, ('%099d'):format(i)) end
                         return 1""";
                 assertEquals(1L, primary.call("EVAL", changes, "0"));
-                String copies = "for i = 1, 400 do redis.call('BITOP', 'NOT', 'copy' .. i, 'bits') end return 1";
+                String copies = "for i = 1, 400 do redis.call('BITOP', 'NOT', 'copy' .. i, 'bits') end"
+                        + " redis.call('SORT', 'l', " + "'GET', '#', ".repeat(30) + "'STORE', 'sorted') return 1";
                 assertEquals(1L, primary.call("EVAL", copies, "0"));
                 awaitInfo(replica, "MB of heap: raise memory-budget");
             }
@@ -358,7 +359,7 @@ final class SmallHeapIT {
             try (RemoteSubject replica = new RemoteSubject(port)) {
                 Await.await(
                         "the transaction is applied",
-                        () -> replica.call("DBSIZE").equals(402L));
+                        () -> replica.call("DBSIZE").equals(403L));
             }
         }
     }
