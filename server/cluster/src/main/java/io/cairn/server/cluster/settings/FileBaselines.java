@@ -62,9 +62,18 @@ final class FileBaselines {
     /** The value that the files give a setting, if they win. */
     @Nullable
     String fileValue(Setting setting, @Nullable String shared) {
-        boolean isPasswordEdited =
-                !Objects.equals(files.passwordHash(), of(PASSWORD).value());
-        return isPasswordEdited ? files.value(setting) : files.withSharedPassword(setting, shared);
+        return isPasswordEdited() ? files.value(setting) : files.withSharedPassword(setting, shared);
+    }
+
+    private boolean isPasswordEdited() {
+        return !Objects.equals(files.passwordHash(), of(PASSWORD).value());
+    }
+
+    /** Whether {@code default} has {@code nopass} in the files, and may rely on a {@code requirepass} that this node lacks. */
+    boolean lacksPassword(Setting setting, @Nullable String shared) {
+        return setting.equals(SettingsDocument.DEFAULT_USER)
+                && !isPasswordEdited()
+                && UserRules.opens(fileValue(setting, shared), shared);
     }
 
     /** Whether the files stand for this value. */
@@ -93,6 +102,7 @@ final class FileBaselines {
         boolean undoes = setting.isUser()
                 && UserRules.isEnabled(edited)
                 && (Objects.equals(edited, shared.saved())
+                        || lacksPassword(setting, shared.value())
                         || UserRules.undoes(baseline.value(), edited, shared.value())
                         || UserRules.undoes(baseline.seen(), edited, shared.value()));
         return undoes ? FileState.CONFLICT : FileState.EDITED;

@@ -155,6 +155,10 @@ final class SettingsEditor {
                 .filter(document::covers)
                 .toList()) {
             String value = settings.files.value(setting);
+            if (setting.equals(SettingsDocument.DEFAULT_USER) && UserRules.opens(value, live.value(setting))) {
+                throw new CommandException("ERR This node's files have no password for the default user. Nothing was"
+                        + " reset. Add one to the files, or run ACL SETUSER default nopass to remove the password");
+            }
             Entry configured = new Entry(0, value, value);
             if (!setting.isUser() || !document.isComplete()) {
                 removed.add(setting);

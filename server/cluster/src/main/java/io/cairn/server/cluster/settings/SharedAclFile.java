@@ -86,12 +86,12 @@ final class SharedAclFile {
     /** As on one server, an edit of the saved line also replaces a change that was never saved. */
     private boolean isLoadableEdit(Setting user) {
         FileState state = settings.state(user);
+        Entry entry = settings.document().entry(user);
         return state == FileState.EDITED
                 || state == FileState.LOCAL
                 || (baselines.isNewEdit(user)
-                        && Objects.equals(
-                                baselines.of(user).seen(),
-                                settings.document().entry(user).saved()));
+                        && !baselines.lacksPassword(user, entry.value())
+                        && Objects.equals(baselines.of(user).seen(), entry.saved()));
     }
 
     /** What the ACL file of one server would have for a user after a command has given it a new value. */

@@ -29,6 +29,11 @@ final class UserRules {
         return words(rules).contains(NOPASS);
     }
 
+    /** Whether these rules would let anybody log in as a user whose shared definition has a password. */
+    static boolean opens(@Nullable String rules, @Nullable String shared) {
+        return isEnabled(rules) && isOpen(rules) && !passwords(shared).isEmpty();
+    }
+
     /** The password hashes, each with its leading {@code #}. */
     static List<String> passwords(@Nullable String rules) {
         return words(rules).stream().filter(word -> word.startsWith("#")).toList();

@@ -215,4 +215,33 @@ class FilesAndSharedUsersTest {
         group.handOver(second);
         assertEquals(0, admitting("brief", "secret"));
     }
+
+    private void setPasswordThatTheSuccessorsFilesLack() throws IOException {
+        for (Machine machine : all) {
+            machine.editDirective("requirepass", null);
+            group.restart(machine);
+        }
+        run("CONFIG SET requirepass fresh", "CONFIG REWRITE", "ACL SAVE");
+        group.handOver(second);
+    }
+
+    @Test
+    void aLineThatReliesOnRequirepassDoesNotOpenTheGroup() throws IOException {
+        setPasswordThatTheSuccessorsFilesLack();
+        second.editRules("default", "on nopass ~* &* +@all");
+        assertTrue(group.reply(second, "ACL LOAD").contains("these users: default."));
+        group.restart(second);
+        assertEquals(0, admitting("default", "anything"));
+        assertEquals("default", group.conflicts(second));
+        run("ACL SETUSER default nopass", "ACL LOAD");
+        assertEquals(3, admitting("default", "anything"));
+    }
+
+    @Test
+    void aResetDoesNotOpenTheGroup() throws IOException {
+        setPasswordThatTheSuccessorsFilesLack();
+        second.editRules("default", null);
+        assertTrue(group.reply(second, "GROUP RESET-SETTINGS USER default").contains("no password"));
+        assertEquals(0, admitting("default", "anything"));
+    }
 }
