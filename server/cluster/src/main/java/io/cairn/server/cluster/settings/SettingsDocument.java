@@ -5,6 +5,7 @@ import io.cairn.server.settings.Setting;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -39,6 +40,10 @@ record SettingsDocument(Revisions revisions, boolean isComplete, Set<Setting> lo
             long revision, @Nullable String value, @Nullable String saved) {
         boolean isEmpty() {
             return value == null && saved == null;
+        }
+
+        boolean isSaved() {
+            return Objects.equals(value, saved);
         }
     }
 

@@ -51,10 +51,10 @@ final class SharedAclFile {
         List<Setting> conflicts = new ArrayList<>();
         for (Setting user : users()) {
             Entry entry = settings.document().entry(user);
-            boolean isUnsaved = isPrimary && !Objects.equals(entry.value(), entry.saved());
+            boolean isUnsaved = isPrimary && !entry.isSaved();
             if (!settings.isShared(user)) {
                 loaded.put(user, alone.rules().get(user.name()));
-            } else if (isUnsaved && has(user, entry.saved())) {
+            } else if (isUnsaved && has(user, entry.saved()) && !settings.maySavedLineBeRevoked(user)) {
                 loaded.put(user, entry.saved());
             } else if (has(user, entry.value()) || isLoadableEdit(user)) {
                 loaded.put(user, files.withSharedPassword(user, entry.value()));
@@ -90,6 +90,7 @@ final class SharedAclFile {
         return state == FileState.EDITED
                 || state == FileState.LOCAL
                 || (baselines.isNewEdit(user)
+                        && !settings.maySavedLineBeRevoked(user)
                         && !baselines.lacksPassword(user, entry.value())
                         && Objects.equals(baselines.of(user).seen(), entry.saved()));
     }

@@ -44,6 +44,9 @@ public final class SharedSettings {
     /** The settings whose edited value this node uses, and has yet to share as the primary. */
     final Set<Setting> edited = new ConcurrentSkipListSet<>();
 
+    /** The users whose unsaved changes were all made since this node last became the primary. */
+    private final Set<Setting> changedHere = new TreeSet<>();
+
     private final SettingsStore store;
     private final boolean isDetached;
     private volatile @Nullable SettingsDocument document;
@@ -239,6 +242,7 @@ public final class SharedSettings {
 
     /** Takes the document of the primary, without applying {@code kept}. Returns whether that node has saved its users since. */
     boolean receive(SettingsDocument next, Set<Setting> kept) {
+        changedHere.clear();
         SettingsDocument before = document;
         if (next.equals(before)) {
             return false;
@@ -251,7 +255,19 @@ public final class SharedSettings {
 
     /** Replaces the document with this node's next revision. The files must just have been read. */
     void advance(SettingsDocument next) {
+        changedHere.removeIf(user -> next.entry(user).isSaved());
+        next.entries().forEach((user, entry) -> {
+            if (!entry.isSaved() && document().entry(user).isSaved()) {
+                changedHere.add(user);
+            }
+        });
         adopt(next, Set.of(), false);
+    }
+
+    /** Whether the saved line of a user may be a revoked login, which was removed by hand from a former primary's file. */
+    boolean maySavedLineBeRevoked(Setting user) {
+        Entry entry = document().entry(user);
+        return !entry.isSaved() && UserRules.isEnabled(entry.saved()) && !changedHere.contains(user);
     }
 
     private void adopt(SettingsDocument next, Set<Setting> kept, boolean isFirst) {

@@ -244,4 +244,19 @@ class FilesAndSharedUsersTest {
         assertTrue(group.reply(second, "GROUP RESET-SETTINGS USER default").contains("no password"));
         assertEquals(0, admitting("default", "anything"));
     }
+
+    @Test
+    void aclLoadUndoesOnlyTheRevocationsOfThisPrimary() throws IOException {
+        run("ACL DELUSER former", "ACL LOAD");
+        assertEquals(3, admitting("former", INITIAL));
+        run("ACL DELUSER former");
+        first.editUser("former", null);
+        group.handOver(second);
+        assertTrue(group.reply(second, "ACL LOAD").contains("these users: former."));
+        second.editRules("former", "on >initial ~other* +@all");
+        assertTrue(group.reply(second, "ACL LOAD").contains("these users: former."));
+        second.editUser("former", null);
+        run("ACL LOAD");
+        assertEquals(0, admitting("former", INITIAL));
+    }
 }

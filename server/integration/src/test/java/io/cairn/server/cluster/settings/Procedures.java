@@ -51,6 +51,7 @@ final class Procedures {
             "restore", this::restore,
             "convert", this::convert));
     private String currentFile = ""; // the text of a file that has all saved users, if it is known
+    private boolean hasInheritedChange; // of a saved user, which was unsaved when the primary took its role
     private int counter = 1000;
 
     Procedures(Deployment group, Random random, Path home, boolean hasAclFile, boolean hasFilesOfRelease13) {
@@ -125,6 +126,11 @@ final class Procedures {
             group.start(machine, true);
         }
         group.createGroup();
+        primaryChanged();
+    }
+
+    private void primaryChanged() {
+        hasInheritedChange = !model.users.entrySet().containsAll(model.file.entrySet());
     }
 
     private void stopGroup() throws IOException {
@@ -166,10 +172,11 @@ final class Procedures {
     private void save() throws IOException {
         group.run(group.primary(), hasAclFile ? "ACL SAVE" : "CONFIG REWRITE");
         model.save();
+        hasInheritedChange = false;
         currentFile = group.primary().userText();
     }
 
-    /** Only a file that is outdated may be refused, or keep a user from returning. The advised remedy must work. */
+    /** Only a file that may be outdated can be refused, or keep a user from returning. The advised remedy must work. */
     private void editAndLoad() throws IOException {
         if (!hasAclFile) {
             return;
@@ -184,7 +191,7 @@ final class Procedures {
         }
         String reply = group.reply(primary, "ACL LOAD");
         if (!reply.equals("OK")) {
-            assertTrue(!isCurrent && reply.contains("conflicts"), reply);
+            assertTrue((!isCurrent || hasInheritedChange) && reply.contains("conflicts"), reply);
             trace.add("(refused)");
             model.check(group, primary);
             save();
@@ -199,6 +206,7 @@ final class Procedures {
             }
         }
         model.load();
+        hasInheritedChange = false;
         currentFile = isCurrent ? primary.userText() : "";
     }
 
@@ -234,11 +242,16 @@ final class Procedures {
     }
 
     private void restart() throws IOException {
-        group.restart(pick(machines));
+        Machine machine = pick(machines);
+        if (machine.equals(group.primary())) {
+            primaryChanged();
+        }
+        group.restart(machine);
     }
 
     private void failOver() throws IOException {
         group.handOver(pick(replicas()));
+        primaryChanged();
     }
 
     private void missChanges() throws IOException {
