@@ -170,9 +170,13 @@ public final class SharedSettings {
         return store.archiveText();
     }
 
-    /** Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. */
+    /**
+     * Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. Any other
+     * replication user comes from the files if they define it, because its entry has not followed their edits.
+     */
     boolean isShareable(Setting setting) {
-        return live.isShareable(setting) || (isDetached && isListedUser(setting));
+        boolean needsEntry = setting.equals(SettingsDocument.DEFAULT_USER) || files.value(setting) == null;
+        return live.isShareable(setting) || (isDetached && needsEntry && isListedUser(setting));
     }
 
     /** Whether a change of the setting on the primary goes into the document. */

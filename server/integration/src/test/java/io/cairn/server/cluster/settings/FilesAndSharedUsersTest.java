@@ -259,4 +259,18 @@ class FilesAndSharedUsersTest {
         run("ACL LOAD");
         assertEquals(0, admitting("former", INITIAL));
     }
+
+    @Test
+    void aSingleServerTakesAFormerlySharedReplicationUserFromItsFiles() throws IOException {
+        for (Machine machine : all) {
+            machine.editDirective("masteruser", "app");
+            machine.editUser("app", "rotated");
+            group.restart(machine);
+        }
+        run("ACL SAVE");
+        group.stop(first);
+        group.start(first, false);
+        assertEquals(3, admitting("app", "rotated"));
+        assertEquals(0, admitting("app", INITIAL));
+    }
 }
