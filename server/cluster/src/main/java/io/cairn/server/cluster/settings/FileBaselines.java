@@ -92,6 +92,9 @@ final class FileBaselines {
     FileState state(Setting setting, Entry shared) {
         String found = files.value(setting);
         FileBaseline baseline = of(setting);
+        if (baseline.state() != FileState.LOCAL && !isNewEdit(setting) && hidesNewPassword(setting, shared)) {
+            return FileState.CONFLICT;
+        }
         if (matches(setting, shared.value())) {
             return Objects.equals(found, shared.value()) ? FileState.CURRENT : FileState.STALE;
         }
@@ -106,6 +109,16 @@ final class FileBaselines {
                         || UserRules.undoes(baseline.value(), edited, shared.value())
                         || UserRules.undoes(baseline.seen(), edited, shared.value()));
         return undoes ? FileState.CONFLICT : FileState.EDITED;
+    }
+
+    /** Whether an edit of {@code requirepass} has no effect, because a line for {@code default} has other passwords. */
+    private boolean hidesNewPassword(Setting setting, Entry shared) {
+        if (!setting.equals(SettingsDocument.DEFAULT_USER) || files.passwordHash() == null || !isPasswordEdited()) {
+            return false;
+        }
+        String password = "#" + files.passwordHash();
+        return !UserRules.passwords(files.value(setting)).contains(password)
+                && !UserRules.passwords(shared.value()).contains(password);
     }
 
     /** Records that the files are not newer than the shared value. */

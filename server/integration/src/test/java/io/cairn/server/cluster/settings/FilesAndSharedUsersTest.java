@@ -273,4 +273,17 @@ class FilesAndSharedUsersTest {
         assertEquals(3, admitting("app", "rotated"));
         assertEquals(0, admitting("app", INITIAL));
     }
+
+    @Test
+    void aRequirepassThatASavedLineOverridesIsReported() throws IOException {
+        run("CONFIG SET requirepass fresh", "ACL SAVE");
+        second.editDirective("requirepass", "edited");
+        group.restart(second);
+        assertEquals("default", group.conflicts(second));
+        second.editRules("default", null);
+        group.restart(second);
+        group.handOver(second);
+        assertEquals("", group.conflicts(second));
+        assertEquals(3, admitting("default", "edited"));
+    }
 }
