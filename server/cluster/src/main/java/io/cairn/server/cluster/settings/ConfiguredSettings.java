@@ -32,6 +32,7 @@ final class ConfiguredSettings {
     private ConfiguredUsers users = new ConfiguredUsers(Map.of(), DefaultLine.OMITTED, null);
     private volatile Map<Setting, String> values = Map.of();
     private List<String> errors = List.of();
+    private boolean hasReadUsers = true;
 
     /** Takes the directives of a configuration that has just been loaded. */
     ConfiguredSettings(Configuration running) {
@@ -51,6 +52,7 @@ final class ConfiguredSettings {
     /** Reads the files again. One that is unreadable or invalid keeps its former values, because no start would accept it. */
     void read(Users registry) {
         List<String> failures = new ArrayList<>();
+        hasReadUsers = false;
         try {
             parsed = running.reread();
         } catch (ConfigException e) {
@@ -59,6 +61,7 @@ final class ConfiguredSettings {
         try {
             if (registry.haveFile() ? Files.isRegularFile(running.path(Directives.ACLFILE)) : failures.isEmpty()) {
                 users = registry.configured(parsed);
+                hasReadUsers = true;
             }
         } catch (ConfigException | AclException e) {
             failures.add(String.valueOf(e.getMessage()));
@@ -70,6 +73,11 @@ final class ConfiguredSettings {
                     String.join("; ", failures));
         }
         errors = failures;
+    }
+
+    /** Whether the last {@link #read} has found a valid file of users. */
+    boolean hasReadUsers() {
+        return hasReadUsers;
     }
 
     /** Whether the last {@link #read} has found no error. */

@@ -25,6 +25,9 @@ final class FileBaselines {
     /** Its baseline is the hash of the {@code requirepass} that belongs to the baseline of {@code default}. */
     private static final Setting PASSWORD = Setting.directive("requirepass-hash");
 
+    /** It has a baseline if a user has changed since the file of users was last valid. */
+    private static final Setting UNREAD = Setting.directive("unread-users");
+
     private final ConfiguredSettings files;
     private final Map<Setting, FileBaseline> baselines = new HashMap<>();
     private final Set<Setting> conflicts = new ConcurrentSkipListSet<>();
@@ -41,7 +44,7 @@ final class FileBaselines {
     /** The settings that have a baseline. */
     List<Setting> settings() {
         return baselines.keySet().stream()
-                .filter(setting -> !setting.equals(PASSWORD))
+                .filter(setting -> !setting.equals(PASSWORD) && !setting.equals(UNREAD))
                 .toList();
     }
 
@@ -51,7 +54,20 @@ final class FileBaselines {
         needed.keySet()
                 .removeIf(setting ->
                         !document.covers(setting.equals(PASSWORD) ? SettingsDocument.DEFAULT_USER : setting));
+        if (baselines.containsKey(UNREAD)) {
+            needed.put(UNREAD, of(UNREAD));
+        }
         return needed;
+    }
+
+    /** Records that a user has changed while the file of users was invalid. */
+    void markUnread() {
+        put(UNREAD, FileBaseline.of("yes"));
+    }
+
+    /** Removes the record of {@link #markUnread}, and returns whether there was one. */
+    boolean clearUnread() {
+        return baselines.remove(UNREAD) != null;
     }
 
     /** The settings whose edit is not in effect. Any thread may call it. */

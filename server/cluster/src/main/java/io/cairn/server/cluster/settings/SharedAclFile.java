@@ -46,6 +46,7 @@ final class SharedAclFile {
      */
     Map<Setting, @Nullable String> load(boolean isPrimary) {
         ConfiguredUsers alone = files.readForLoad(settings.live.users());
+        settings.checkRepairedFile();
         Map<Setting, @Nullable String> loaded = new TreeMap<>();
         List<Setting> stale = new ArrayList<>();
         List<Setting> conflicts = new ArrayList<>();

@@ -85,6 +85,7 @@ public final class SharedSettings {
     public void applyTo(Users users) {
         live.users(users);
         files.users(users.initial());
+        checkRepairedFile();
         start(Setting.Kind.USER);
     }
 
@@ -212,6 +213,7 @@ public final class SharedSettings {
     /** Reads the files again, and forgets the conflicts and the unshared edits of users that were reverted there. */
     void readFiles() {
         files.read(live.users());
+        checkRepairedFile();
         for (Setting setting : List.copyOf(edited)) {
             if (setting.isUser() && !baselines.isNewEdit(setting)) {
                 edited.remove(setting);
@@ -222,6 +224,20 @@ public final class SharedSettings {
             baselines.mark(setting, isShared(setting) ? state(setting) : FileState.STALE);
             isDirty = true;
         }
+    }
+
+    /** Makes a conflict of each edited login in a file that was invalid while users changed, because it may be older. */
+    void checkRepairedFile() {
+        if (!files.hasReadUsers() || !baselines.clearUnread()) {
+            return;
+        }
+        for (Setting setting : known()) {
+            boolean isLogin = setting.isUser() && UserRules.isEnabled(files.value(setting));
+            if (isLogin && isShared(setting) && !edited.contains(setting) && state(setting) == FileState.EDITED) {
+                baselines.mark(setting, FileState.CONFLICT);
+            }
+        }
+        isDirty = true;
     }
 
     /** Updates the baselines after the server has saved or loaded its files, which had the given values before. */
@@ -282,6 +298,9 @@ public final class SharedSettings {
         document = next;
         isDirty = true;
         changed.forEach(setting -> rebase(setting, before, isFirst));
+        if (!files.hasReadUsers() && changed.stream().anyMatch(Setting::isUser)) {
+            baselines.markUnread();
+        }
         changed.removeAll(kept);
         apply(changed);
     }

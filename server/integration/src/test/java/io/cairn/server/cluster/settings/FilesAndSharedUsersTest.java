@@ -286,4 +286,20 @@ class FilesAndSharedUsersTest {
         assertEquals("", group.conflicts(second));
         assertEquals(3, admitting("default", "edited"));
     }
+
+    @Test
+    void anEditInAnInvalidFileIsNotNewerThanLaterChanges() throws IOException {
+        second.editUser("brief", "secret");
+        second.editRules("mistyped", "onn");
+        run("ACL SETUSER brief on >secret", "ACL DELUSER brief", "ACL SAVE");
+        group.stop(second);
+        second.editRules("mistyped", null);
+        group.start(second, true);
+        group.handOver(second);
+        assertEquals(0, admitting("brief", "secret"));
+        assertEquals("brief", group.conflicts(second));
+        second.editUser("reports", "secret");
+        group.restart(second);
+        assertEquals(3, admitting("reports", "secret"));
+    }
 }
