@@ -41,6 +41,7 @@ class ProcedureSequencesIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
+    @Tag("full")
     void onServersWithTheFilesOfRelease13(long seed) throws IOException {
         new Procedures(real(Program.IN_PROCESS), new Random(seed), home, true, true).run(1);
     }
