@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -200,8 +199,8 @@ final class Procedures {
         }
         model.edit(user, password);
         for (String other : USERS) {
-            boolean isUnsaved = !Objects.equals(model.users.get(other), model.file.get(other));
-            if (isUnsaved && !isCurrent && !primary.defines(other)) {
+            // A file that lacks a deleted user agrees with the deletion, so loading it does not bring the user back.
+            if (!model.users.containsKey(other) && !isCurrent && !primary.defines(other)) {
                 model.edit(other, null);
             }
         }
