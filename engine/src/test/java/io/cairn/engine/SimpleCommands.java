@@ -52,7 +52,7 @@ public final class SimpleCommands implements CommandExecutor {
     @Override
     public void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each) {
         switch (name(args)) {
-            case "SET" -> each.accept(args[1], db);
+            case "SET", "APPEND" -> each.accept(args[1], db);
             case "DEL", "UNLINK" -> Arrays.stream(args).skip(1).forEach(key -> each.accept(key, db));
             default -> {}
         }

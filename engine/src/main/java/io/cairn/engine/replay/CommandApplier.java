@@ -157,13 +157,20 @@ public final class CommandApplier {
 
     /**
      * Returns the reader from which the caller must get the commands that it passes to {@link #take}. The rows of later
-     * commands are then prefetched from main memory, and by a {@link CommandPrefetcher} from disk.
+     * commands are then prefetched from main memory, and by a {@link KeyWindow} and a {@link CommandPrefetcher} from disk.
      */
     public CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
         prefetcher = new CommandPrefetcher(
                 batch.context(), executor, commands::upcoming, end -> hints != null && hints.expects(end));
         lookahead = commands;
+        KeyWindow keys = new KeyWindow(batch.context(), executor, reader);
+        commands.beforeGroup(() -> {
+            if (keys.isDue(prefetcher != null && prefetcher.isActive())) {
+                commit(lastMillis); // clients may be waiting for the locks of the batch
+                keys.load(stream.db(), hints != null && hints.areAhead());
+            }
+        });
         reader.beforeAllocating(this::reserveForCommands);
         return commands;
     }

@@ -24,12 +24,18 @@ public final class CommandLookahead {
 
     private record Decoded(byte[][] args, long end) {}
 
+    /** Work that may read further ahead in the log. */
+    interface BeforeGroup {
+        void run() throws IOException;
+    }
+
     private final WalCommands commands;
     private final EngineContext context;
     private final CommandExecutor executor;
     private final RowFetch keys;
     private final ElementFetch elements;
     private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
+    private BeforeGroup beforeGroup = () -> {};
     private long position;
     private boolean isFirstOfGroup;
 
@@ -46,6 +52,11 @@ public final class CommandLookahead {
     /** Returns the position after the last command that was returned. */
     public long position() {
         return position;
+    }
+
+    /** Sets what runs whenever all decoded commands have been returned. */
+    void beforeGroup(BeforeGroup work) {
+        beforeGroup = work;
     }
 
     /** Returns whether a group was decoded and prefetched for the last command that was returned. */
@@ -69,6 +80,7 @@ public final class CommandLookahead {
     public byte @Nullable [][] next(int db, long maxHeapBytes) throws IOException {
         isFirstOfGroup = group.isEmpty();
         if (isFirstOfGroup) {
+            beforeGroup.run();
             decodeGroup(maxHeapBytes);
             prefetch(db);
         }

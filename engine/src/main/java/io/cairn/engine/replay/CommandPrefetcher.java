@@ -112,6 +112,11 @@ public final class CommandPrefetcher {
         }
     }
 
+    /** Returns whether the stream has recently waited for the disk. */
+    boolean isActive() {
+        return !window.isEmpty();
+    }
+
     private void credit(long nanos) {
         creditNanos.accumulateAndGet(nanos, (credit, more) -> Math.min(MAX_CREDIT_NANOS, credit + more));
     }

@@ -106,6 +106,11 @@ final class ReplayHints {
         return next != null && contains(next.hints(), end);
     }
 
+    /** Returns whether there are hints for later commands. */
+    boolean areAhead() {
+        return isEnabled() && (!admitted.isEmpty() || blocks.peek() != null);
+    }
+
     private static boolean contains(List<Hint> hints, long end) {
         int low = 0;
         for (int high = hints.size() - 1; low < high; ) {

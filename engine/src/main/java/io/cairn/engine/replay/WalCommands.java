@@ -2,6 +2,9 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.wal.WalReader;
 import java.io.Closeable;
 import java.io.IOException;
@@ -21,7 +24,8 @@ public final class WalCommands implements Closeable {
     private static final int BUFFER_BYTES = 256 << 10;
 
     private final CommandInput reader;
-    private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.REPLAY_WINDOW);
+    private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private LongConsumer reserve = bytes -> {};
 
@@ -69,6 +73,35 @@ public final class WalCommands implements Closeable {
     /** Returns the buffered bytes after the last command, which the caller must not modify or consume. */
     public ByteBuffer upcoming() {
         return buffer;
+    }
+
+    /** Returns the number of bytes after the last command. */
+    long backlogBytes() throws IOException {
+        return buffer.remaining() + reader.available();
+    }
+
+    /**
+     * Extends {@link #upcoming} as far as the heap budget allows. Until these bytes are consumed, the caller may use as much
+     * heap again as the buffer has.
+     */
+    void readAhead() throws IOException {
+        long wanted = Math.min(heap.limitBytes() / 2, backlogBytes());
+        if (wanted > buffer.capacity() && heap.tryResize(2 * wanted)) {
+            resize((int) wanted);
+        }
+        buffer.compact();
+        try {
+            while (buffer.hasRemaining()
+                    && reader.read(buffer.limit(Math.min(buffer.capacity(), buffer.position() + BUFFER_BYTES))) > 0) {
+                buffer.limit(buffer.capacity()); // the JDK keeps a direct buffer of the size of the largest read
+            }
+        } finally {
+            buffer.flip();
+        }
+    }
+
+    private void resize(int bytes) {
+        buffer = ByteBuffer.allocate(bytes).put(buffer).flip();
     }
 
     /**
@@ -147,6 +180,10 @@ public final class WalCommands implements Closeable {
 
     /** Appends more input to the unread bytes. Returns false if none is available. */
     private boolean fill() throws IOException {
+        if (buffer.capacity() > BUFFER_BYTES && buffer.remaining() < BUFFER_BYTES / 2) {
+            resize(BUFFER_BYTES);
+            heap.resize(0);
+        }
         buffer.compact();
         try {
             return reader.read(buffer) > 0;
@@ -157,6 +194,7 @@ public final class WalCommands implements Closeable {
 
     @Override
     public void close() throws IOException {
+        heap.close();
         reader.close();
     }
 }

@@ -2,6 +2,7 @@ package io.cairn.engine.rows;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,18 @@ public interface DiskStore extends RowStore {
 
     /** Whether the key filter shows that a key does not exist. False means that this is unknown. */
     boolean provesAbsent(int hash, int namespace, byte[] key);
+
+    /** Whether {@link #load} would save a command a lookup in the files. It does no I/O. */
+    boolean isCold(WantedKey key);
+
+    /** Loads sorted keys into the row cache, and returns the size of their rows. This is only a hint. */
+    long load(List<WantedKey> keys);
+
+    /** The size to which the row cache can grow at present. */
+    long rowCacheCapacityBytes();
+
+    /** Makes the refill of the caches nearly stop while a condition holds, during its first seconds. */
+    void refillYieldsWhile(BooleanSupplier condition);
 
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
     void prefetch(RowBatch batch);

@@ -48,6 +48,11 @@ class CommandLookaheadTest {
                 List<String> found = new ArrayList<>();
                 try (WalCommands reader = reader(log, readBytes)) {
                     CommandLookahead ahead = new CommandLookahead(reader, engine.context(), executor);
+                    ahead.beforeGroup(() -> {
+                        if (random.nextInt(8) == 0) {
+                            reader.readAhead();
+                        }
+                    });
                     for (byte[][] args; (args = ahead.next(0, MAX_HEAP_BYTES)) != null; ) {
                         found.add(ahead.position() + " " + Arrays.deepHashCode(args));
                         requireUpcoming(log, ahead);

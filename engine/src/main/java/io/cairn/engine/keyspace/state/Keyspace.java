@@ -52,6 +52,11 @@ public final class Keyspace implements AutoCloseable {
     /** The longest SELECT that can precede the commands of a commit. */
     private static final int SELECT_BYTES = 27;
 
+    private static final long MIN_BACKLOG_BYTES = 256 << 10;
+
+    /** About one command for every twenty keys. */
+    private static final long SHORT_BACKLOG_BYTES_PER_KEY = 8;
+
     private final RowStore store;
     private final @Nullable DiskStore disk; // the same store, if it is on disk
     private final Consumer<RowBatch> commitWriter;
@@ -268,8 +273,15 @@ public final class Keyspace implements AutoCloseable {
     /** Starts warming the store's caches in the background. */
     public void refillCaches() {
         if (disk != null) {
+            disk.refillYieldsWhile(this::hasShortBacklog);
             disk.refillCaches(MetaRow::versionOfElements);
         }
+    }
+
+    /** For a longer backlog, the scan of the refill is the cheapest way to read its keys. */
+    private boolean hasShortBacklog() {
+        long bytes = lagBytes();
+        return bytes > MIN_BACKLOG_BYTES && bytes < SHORT_BACKLOG_BYTES_PER_KEY * state.allKeys();
     }
 
     /** Returns the WAL, which the memory engine may have disabled. */

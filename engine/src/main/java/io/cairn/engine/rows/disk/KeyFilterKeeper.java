@@ -216,7 +216,7 @@ final class KeyFilterKeeper {
     /** Adds all keys in RocksDB to a filter, and returns false if it has given up. */
     private boolean scan(BloomBits into) {
         scans.incrementAndGet();
-        WarmupPace pace = new WarmupPace(database, family -> false);
+        WarmupPace pace = new WarmupPace(database, family -> false, () -> false);
         long rowBytes = pace.rowBytes(Family.META, false);
         long[] hashes = new long[BloomBits.BATCH_HASHES];
         long estimate = estimatedKeys();

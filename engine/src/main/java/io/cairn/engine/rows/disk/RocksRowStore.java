@@ -17,10 +17,12 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WantedKey;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
+import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.CompressionStatistics;
@@ -41,6 +43,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -93,6 +96,7 @@ public final class RocksRowStore implements DiskStore {
     private final StoreCaches caches;
     private final KeyFilterKeeper keyFilter;
     private final RowReader reader;
+    private final @Nullable KeyLoader loader;
     private final IdleCompactor idle;
     private final TableSizes tables;
     private final CompressionStatistics compression;
@@ -130,6 +134,8 @@ public final class RocksRowStore implements DiskStore {
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
         this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
         this.reader = new RowReader(database, buffer, stored, caches, options);
+        RowCache metas = caches.of(Family.META);
+        this.loader = metas == null ? null : new KeyLoader(database, buffer, stored, metas);
     }
 
     /**
@@ -212,6 +218,35 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public ReadPool readPool() {
         return readPool;
+    }
+
+    @Override
+    public boolean isCold(WantedKey key) {
+        return loader != null && loader.isCold(key);
+    }
+
+    /** The first key is looked up alone, which samples the latency of the disk and the use of the block cache. */
+    @Override
+    public long load(List<WantedKey> keys) {
+        long bytes = loader == null ? 0 : loader.load(keys.subList(1, keys.size()));
+        WantedKey first = keys.get(0); // last, because a large row ends a prefetch
+
+        int hash = RowHash.of(first.namespace(), first.name());
+        byte[] row = first.needsValue()
+                ? meta(hash, first.namespace(), first.name(), ReadOptions.PREFETCH)
+                : head(hash, first.namespace(), first.name(), ReadOptions.PREFETCH);
+        return bytes + (row == null ? 0 : row.length);
+    }
+
+    @Override
+    public long rowCacheCapacityBytes() {
+        CachedRows cache = caches.rows();
+        return cache == null ? 0 : cache.capacityBytes();
+    }
+
+    @Override
+    public void refillYieldsWhile(BooleanSupplier condition) {
+        caches.refillYieldsWhile(condition);
     }
 
     @Override

@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -64,6 +65,7 @@ final class StoreCaches {
     private final CommitListener[] rowCaches;
 
     private final @Nullable CacheRefill refill;
+    private volatile BooleanSupplier refillYields = () -> false;
 
     /** @param writing the lock that every commit holds */
     StoreCaches(
@@ -86,7 +88,7 @@ final class StoreCaches {
                 (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
                 buffer,
                 writing,
-                new WarmupPace(database, isDispensable));
+                new WarmupPace(database, isDispensable, () -> refillYields.getAsBoolean()));
         this.refill = rows == null ? null : new CacheRefill(database, compression, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
         this.rowCaches = present(metas, elements, nodes);
@@ -196,6 +198,10 @@ final class StoreCaches {
         if (refill != null) {
             betweenCommits(() -> refill.start(versionOfElements));
         }
+    }
+
+    void refillYieldsWhile(BooleanSupplier condition) {
+        refillYields = condition;
     }
 
     /** Records that clients are using a set, hash or sorted set, which a refill in progress then loads first. */

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -29,9 +30,12 @@ final class WarmupPace {
 
     private final RocksDatabase database;
     private final Predicate<Family> isDispensable;
+    private final BooleanSupplier yields;
     private final long startNanos = Stopwatch.nanos();
 
-    WarmupPace(RocksDatabase database, Predicate<Family> isDispensable) {
+    /** @param yields whether other work should have the CPUs, which counts only while the speed is unlimited */
+    WarmupPace(RocksDatabase database, Predicate<Family> isDispensable, BooleanSupplier yields) {
+        this.yields = yields;
         this.isDispensable = isDispensable;
         this.database = database;
     }
@@ -44,7 +48,8 @@ final class WarmupPace {
 
     /** How long a thread pauses after it has scanned some rows of the given average size. */
     long pauseNanos(Family family, int rows, long rowBytes) {
-        if (isDispensable.test(family)) {
+        if (isDispensable.test(family)
+                || (yields.getAsBoolean() && Stopwatch.nanos() - startNanos < FULL_SPEED_NANOS)) {
             return rows * NANOS_PER_DISPENSABLE_ROW;
         }
         return pauseNanos(

@@ -376,9 +376,19 @@ public final class RocksDatabase {
      * because the others are long.
      */
     List<byte @Nullable []> getAll(Family family, List<byte[]> keys) {
+        return getAll(family, keys, true, BATCH_VALUE_BYTES);
+    }
+
+    /** Like {@link #getAll(Family, List)}, for rows that go to the row cache, on one of many threads. */
+    public List<byte @Nullable []> prefetchAll(Family family, List<byte[]> keys) {
+        BlockAdmission admission = admissions.get(family);
+        return getAll(family, keys, admission == null || admission.admits(), LargeRows.THRESHOLD_BYTES / 2);
+    }
+
+    private List<byte @Nullable []> getAll(Family family, List<byte[]> keys, boolean fillsCache, long maxBytes) {
         int stripe = gate.enter();
         try (org.rocksdb.ReadOptions how = new org.rocksdb.ReadOptions()) {
-            how.setFillCache(!isCacheHeld).setValueSizeSoftLimit(BATCH_VALUE_BYTES);
+            how.setFillCache(fillsCache && !isCacheHeld).setValueSizeSoftLimit(maxBytes);
             reads.beginBatch();
             return db.multiGetAsList(how, Collections.nCopies(keys.size(), handle(family)), keys);
         } catch (RocksDBException e) {

@@ -41,6 +41,8 @@ public enum HeapLimit {
     RUNNING_SCRIPTS(Kind.TEMPORARY, ofHeap(1, 4)),
     /** A command or transaction that is replayed. */
     APPLIER(Kind.TEMPORARY, ofSpare(3, 4)),
+    /** The commands that a replay reads ahead, and their keys. */
+    REPLAY_WINDOW(Kind.TEMPORARY, ofSpare(1, 12).atMostMib(16)),
     /** The largest element in a full resync, unless clients may write larger ones. */
     SNAPSHOT_ELEMENT(Kind.TEMPORARY, ofHeap(1, 4)),
     /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */

@@ -1,0 +1,164 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.entry.ByteText;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.hint.Hint;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.WantedKey;
+import io.cairn.platform.time.Stopwatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Loads the keys of thousands of upcoming commands in the order of their rows, before the first of them executes.
+ *
+ * <p>A window is loaded if the backlog is long and the replay has been waiting for the disk, and for as long as windows
+ * find cold keys. The replay waits meanwhile, so its writes never keep a row out of the cache. The rows of elements depend on
+ * those of their keys, and are left to the {@link CommandPrefetcher}.
+ *
+ * <p><i>Confined to the thread that executes the stream.</i>
+ */
+final class KeyWindow {
+    private static final Logger LOG = LoggerFactory.getLogger(KeyWindow.class);
+
+    /** Fewer keys are too far apart to share any work. */
+    static final int MIN_KEYS = 1024;
+
+    private static final int MAX_KEYS = 1 << 16;
+    private static final int MIN_BACKLOG_BYTES = 128 << 10;
+    private static final int MAX_COMMAND_BYTES = 512 << 10;
+    private static final int SLICE_KEYS = 64;
+
+    /** What a key takes apart from its bytes, both here and in the row cache. */
+    private static final int KEY_BYTES = 48;
+
+    /** A window takes at most this share of the row cache, so that its rows are still there when they are needed. */
+    private static final int CACHE_SHARE = 4;
+
+    /** The part of the stream that gets no window after even the smallest one was too large for the cache. */
+    private static final long PAUSE_BYTES = 32 << 20;
+
+    /** The applied offset does not advance while a window is loaded. */
+    private static final double MAX_LOAD_NANOS = 1e9;
+
+    /** The logged commands that do not read the value of their key. */
+    private static final Set<ByteBuffer> NEED_ONLY_HEADS = Stream.of(
+                    "set",
+                    "setex",
+                    "psetex",
+                    "setnx",
+                    "mset",
+                    "del",
+                    "unlink",
+                    "restore",
+                    "expire",
+                    "pexpire",
+                    "expireat",
+                    "pexpireat",
+                    "persist")
+            .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT)))
+            .map(name -> ByteBuffer.wrap(ByteText.bytes(name)))
+            .collect(Collectors.toUnmodifiableSet());
+
+    private final EngineContext context;
+    private final CommandExecutor executor;
+    private final WalCommands commands;
+    private final RowPrefetcher prefetcher;
+    private long end = -1;
+    private int maxKeys = 2 * MIN_KEYS;
+    private long heapBytes; // of the keys that are being collected
+    private boolean wasCold;
+
+    KeyWindow(EngineContext context, CommandExecutor executor, WalCommands commands) {
+        this.context = context;
+        this.executor = executor;
+        this.commands = commands;
+        this.prefetcher = new RowPrefetcher(context);
+    }
+
+    /** Returns whether the next window should be loaded at the reader's position. */
+    boolean isDue(boolean waitsForDisk) throws IOException {
+        return (waitsForDisk || wasCold)
+                && commands.position() >= end
+                && commands.backlogBytes() >= MIN_BACKLOG_BYTES
+                && prefetcher.hasDisk();
+    }
+
+    /**
+     * Loads the next window. The caller should hold no locks.
+     *
+     * @param db the database that the stream has selected
+     * @param hasHints whether replay hints replace the reads of plain SETs
+     */
+    void load(int db, boolean hasHints) throws IOException {
+        commands.readAhead();
+        Keyspace keyspace = context.keyspace();
+        List<WantedKey> keys = coldKeys(keyspace, new StreamState(db), hasHints);
+        wasCold = keys.size() >= MIN_KEYS;
+        if (!wasCold) {
+            return;
+        }
+        keys.sort(WantedKey.ORDER);
+        long beganNanos = Stopwatch.nanos();
+        DiskStore store = keyspace.diskStore();
+        LongAdder bytes = new LongAdder();
+        int step = Math.max(1, Math.min(SLICE_KEYS, keys.size() / prefetcher.concurrency() / 2));
+        List<Runnable> slices = new ArrayList<>();
+        for (int from = 0; from < keys.size(); from += step) {
+            List<WantedKey> slice = keys.subList(from, Math.min(keys.size(), from + step));
+            slices.add(() -> bytes.add(store.load(slice) + (long) KEY_BYTES * slice.size()));
+        }
+        prefetcher.runInParallel(slices);
+        double byCache = (double) store.rowCacheCapacityBytes() / CACHE_SHARE / Math.max(1, bytes.sum());
+        double byTime = MAX_LOAD_NANOS / Math.max(1, Stopwatch.nanos() - beganNanos);
+        maxKeys = (int) Math.max(MIN_KEYS, Math.min(MAX_KEYS, keys.size() * Math.min(byCache, byTime)));
+        if (byCache * keys.size() < MIN_KEYS) {
+            end += PAUSE_BYTES;
+        }
+    }
+
+    /** Decodes the buffered commands without consuming them, and sets the end of the window. */
+    private List<WantedKey> coldKeys(Keyspace keyspace, StreamState stream, boolean hasHints) {
+        ByteBuffer bytes = commands.upcoming().duplicate();
+        long bufferEnd = commands.position() + bytes.remaining();
+        RequestDecoder decoder = RequestDecoder.ofStream();
+        decoder.failAbove(MAX_COMMAND_BYTES);
+        List<WantedKey> keys = new ArrayList<>();
+        heapBytes = 0;
+        try {
+            for (byte[][] args;
+                    keys.size() < maxKeys && heapBytes < bytes.capacity() && (args = decoder.next(bytes)) != null; ) {
+                if (stream.advance(args) == ControlCommand.OTHER && !(hasHints && Hint.isPlainSet(args))) {
+                    add(keyspace, stream.db(), args, keys);
+                }
+            }
+        } catch (RuntimeException e) {
+            LOG.trace("the window ends at a long or invalid command; the replay reports any real error", e);
+        }
+        end = bufferEnd - bytes.remaining();
+        return keys;
+    }
+
+    private void add(Keyspace keyspace, int selected, byte[][] args, List<WantedKey> keys) {
+        boolean needsValue = !NEED_ONLY_HEADS.contains(ByteBuffer.wrap(args[0]));
+        executor.keys(selected, args, (name, db) -> {
+            WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
+            if (keyspace.diskStore().isCold(key)) {
+                keys.add(key);
+                heapBytes += KEY_BYTES + name.length;
+            }
+        });
+    }
+}

@@ -1,0 +1,17 @@
+package io.cairn.engine.rows;
+
+import java.util.Arrays;
+import java.util.Comparator;
+
+/**
+ * A key whose meta row a command will read. Keys sort as their rows do.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param needsValue false if the {@linkplain SplitRow head} is enough
+ */
+public record WantedKey(int namespace, byte[] name, boolean needsValue) {
+    /** The order of the rows. */
+    public static final Comparator<WantedKey> ORDER =
+            Comparator.comparingInt(WantedKey::namespace).thenComparing(WantedKey::name, Arrays::compareUnsigned);
+}

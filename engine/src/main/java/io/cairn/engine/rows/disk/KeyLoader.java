@@ -1,0 +1,115 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.rows.WantedKey;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Loads the meta rows of neighbouring keys into the row cache, with one MultiGet for their heads and one for their values.
+ * Such keys share files, filters and index blocks, so this takes less than half the CPU time of single lookups.
+ *
+ * <p>It follows the rules of {@link RowReader} for concurrent writes, but skips a key instead of reading it again. No key
+ * is cached as absent, because MultiGet reports a failure in the same way.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class KeyLoader {
+    /** A key with the stamp from before any of its rows was read. */
+    private record Lookup(WantedKey key, int hash, int stamp) {}
+
+    private final RocksDatabase database;
+    private final WriteBuffer buffer;
+    private final StoredRows stored;
+    private final RowCache metas;
+
+    KeyLoader(RocksDatabase database, WriteBuffer buffer, StoredRows stored, RowCache metas) {
+        this.database = database;
+        this.buffer = buffer;
+        this.stored = stored;
+        this.metas = metas;
+    }
+
+    /** Returns whether {@link #load} would read from RocksDB for this key. */
+    boolean isCold(WantedKey key) {
+        int hash = RowHash.of(key.namespace(), key.name());
+        byte[] cached = cachedHead(key, hash);
+        return (cached == null ? !stored.provesAbsent(hash, key.namespace(), key.name()) : lacksValue(key, cached))
+                && !buffer.mayContainKey(hash);
+    }
+
+    /** Caches the rows of sorted keys, and returns the number of bytes that it has found. */
+    long load(List<WantedKey> keys) {
+        long flushed = buffer.flushedFrame();
+        List<Lookup> withoutHead = new ArrayList<>();
+        Map<Lookup, byte[]> heads = new LinkedHashMap<>(); // of the keys that lack their values
+        for (WantedKey key : keys) {
+            int hash = RowHash.of(key.namespace(), key.name());
+            Lookup lookup = new Lookup(key, hash, metas.stamp(hash));
+            byte[] cached = cachedHead(key, hash);
+            if (cached == null && !buffer.mayContainKey(hash)) {
+                withoutHead.add(lookup);
+            } else if (cached != null && lacksValue(key, cached)) {
+                heads.put(lookup, cached);
+            }
+        }
+        long headBytes = read(Family.META, withoutHead, (lookup, row) -> {
+            buffer.foundInMeta(row);
+            if (lacksValue(lookup.key, row)) {
+                heads.put(lookup, row);
+            } else {
+                metas.fill(lookup.hash, lookup.key.namespace(), lookup.key.name(), row, lookup.stamp);
+            }
+        });
+        return headBytes
+                + read(Family.VALUES, List.copyOf(heads.keySet()), (lookup, value) -> {
+                    byte[] head = Objects.requireNonNull(heads.get(lookup));
+                    if (!buffer.mayContainKey(lookup.hash)
+                            && buffer.flushedFrame() == flushed
+                            && SplitRow.matches(head, value)) {
+                        metas.fillJoined(
+                                lookup.hash,
+                                lookup.key.namespace(),
+                                lookup.key.name(),
+                                head,
+                                SplitRow.join(head, value),
+                                lookup.stamp);
+                    }
+                });
+    }
+
+    private byte @Nullable [] cachedHead(WantedKey key, int hash) {
+        return metas.peekPrefix(hash, key.namespace(), key.name(), SplitRow.HEAD_MAX_BYTES);
+    }
+
+    private static boolean lacksValue(WantedKey key, byte[] row) {
+        return key.needsValue() && SplitRow.isHead(row) && SplitRow.payloadBytes(row) < RowCache.TOO_LONG;
+    }
+
+    private long read(Family family, List<Lookup> lookups, BiConsumer<Lookup, byte[]> found) {
+        List<byte[]> keys = lookups.stream()
+                .map(lookup -> MetaKey.of(lookup.key.namespace(), lookup.key.name()))
+                .toList();
+        List<byte @Nullable []> rows = keys.isEmpty() ? List.of() : database.prefetchAll(family, keys);
+        long bytes = 0;
+        for (int i = 0; i < rows.size(); i++) {
+            byte[] row = rows.get(i);
+            if (row != null) {
+                bytes += (long) keys.get(i).length + row.length;
+                found.accept(lookups.get(i), row);
+            }
+        }
+        return bytes;
+    }
+}
