@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
-import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -26,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * be equal, also on a replica and after a crash.
  */
 class SpillModelIT {
-    private static final Program SPILLING = CrashingServer.PROGRAM.withOptions("-Dcairn.spill.bytes=1500");
+    private static final Program SPILLING = Program.CAIRN.withOptions("-Dcairn.spill.bytes=1500");
     private static final int KEYS = 3;
     private static final int ROUNDS = Tier.choose(8, 20);
 
