@@ -615,10 +615,7 @@ public final class Replication {
                 ? null
                 : feeds.all().stream()
                         .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
-                        // A replica reports no progress within one large write, and throttling would not shorten that.
-                        .map(feed -> engine.keyspace().isAtSpilledWrite(feed.acknowledged())
-                                ? new ApplyLag.Estimate(0, 0)
-                                : feed.applyLag())
+                        .map(ReplicaFeed::ordinaryApplyLag)
                         .min(Comparator.comparingLong(ApplyLag.Estimate::millis))
                         .orElse(null);
         throttle.update(best, settings.get().maxApplyLagMillis(), engine.offset(), now);

@@ -4,6 +4,7 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.SpilledWrites;
 import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
@@ -94,6 +95,8 @@ public final class ReplicaFeed {
     private final @Nullable HintLog hintLog;
     private @Nullable FeedHints hints;
     private final ApplyLag applyLag = new ApplyLag();
+    private final ApplyLag ordinaryApplyLag = new ApplyLag();
+    private final SpilledWrites spilledWrites;
     private volatile long lastReceivedMillis;
     private long sentPosition; // WAL position up to which data was queued for sending
     private volatile @Nullable SnapshotSender sender;
@@ -115,6 +118,7 @@ public final class ReplicaFeed {
         this.hello = hello;
         this.wal = wal;
         this.types = keyspace.types();
+        this.spilledWrites = keyspace.spilledWrites();
         this.hintLog = hello.replayHints() ? keyspace.hints() : null;
         this.boundaries = new RecordBoundaries(wal);
         this.dialectSupport = new DialectSupport(hello);
@@ -165,6 +169,14 @@ public final class ReplicaFeed {
     /** How long the replica needs to apply the WAL up to its end on this node. */
     public ApplyLag.Estimate applyLag() {
         return applyLag.estimate();
+    }
+
+    /**
+     * Like {@link #applyLag}, without the time within large writes. Throttling would not shorten that time, and their few
+     * bytes say nothing about the replica's rate.
+     */
+    public ApplyLag.Estimate ordinaryApplyLag() {
+        return ordinaryApplyLag.estimate();
     }
 
     /** Whether the replica is online and, as far as it tells, could be promoted and would then accept writes. */
@@ -380,6 +392,8 @@ public final class ReplicaFeed {
         received = Math.max(received, ack.received());
         // A promotion must also fetch and apply what the replica has yet to receive.
         applyLag.sample(received() < 0 ? -1 : wal.end(), acknowledged, nowMillis);
+        ordinaryApplyLag.sample(
+                received() < 0 || spilledWrites.isAtOne(acknowledged) ? -1 : wal.end(), acknowledged, nowMillis);
         if (state == State.ONLINE && caughtUpOffset >= 0 && offset >= caughtUpOffset) {
             caughtUpOffset = -1;
             feeds.fullSyncBackoff().succeeded(name());

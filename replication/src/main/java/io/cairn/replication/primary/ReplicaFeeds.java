@@ -214,7 +214,8 @@ public final class ReplicaFeeds {
         if (resync.partial()
                 && !hello.isFetching()
                 && (types.newestAfter(resync.position()).isNewerThan(hello.newestType())
-                        || (hello.needsSmallWrites() && engine.keyspace().spilledTo() > resync.position())
+                        || (hello.needsSmallWrites()
+                                && engine.keyspace().spilledWrites().end() > resync.position())
                         || !feed.dialectSupport.mayContinue(dialects(), resync.position()))) {
             resync = new Resync(false, -1, Resync.Reason.UNSUPPORTED_TYPE);
         }

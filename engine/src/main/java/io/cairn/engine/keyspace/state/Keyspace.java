@@ -49,9 +49,6 @@ import org.slf4j.LoggerFactory;
 public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
 
-    /** The longest SELECT that can precede the commands of a commit. */
-    private static final int SELECT_BYTES = 27;
-
     private static final long MIN_BACKLOG_BYTES = 256 << 10;
 
     /** About one command for every twenty keys. */
@@ -75,8 +72,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile Divergence divergence = Divergence.unrecorded();
     private volatile @Nullable HintLog hints;
     private volatile @Nullable AppliedBound appliedBound;
-    private volatile long spilledFrom;
-    private volatile long spilledTo = -1;
+    private final SpilledWrites spilledWrites = new SpilledWrites();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
@@ -391,14 +387,9 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    /** Returns the offset after the last write that has spilled since this keyspace was opened, or -1. */
-    public long spilledTo() {
-        return spilledTo;
-    }
-
-    /** Returns whether a replica with this applied offset is working on the last write that this primary has spilled. */
-    public boolean isAtSpilledWrite(long applied) {
-        return applied < spilledTo && applied >= spilledFrom;
+    /** Returns where the last large writes are in the WAL. */
+    public SpilledWrites spilledWrites() {
+        return spilledWrites;
     }
 
     /** Commits a batch; see the class comment. */
@@ -482,8 +473,7 @@ public final class Keyspace implements AutoCloseable {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
         if (commit.isSpilled()) {
-            spilledFrom = state.offset() - commit.log().size() - SELECT_BYTES;
-            spilledTo = state.offset();
+            spilledWrites.add(state.offset(), commit.log().size());
         }
         commit.count(state);
         state.uses(commit.log().newestType());

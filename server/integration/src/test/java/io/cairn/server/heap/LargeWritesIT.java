@@ -1,13 +1,11 @@
 package io.cairn.server.heap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.nodes.CrashingServer;
@@ -168,9 +166,20 @@ class LargeWritesIT {
                 .awaitOne("a successor", node -> node.reply("SET", "other", 1).equals("OK"));
         primary.server().context().configure(settings -> settings.withMaxHeapBytes(6 << 20));
         assertEquals(REMOVED, primary.reply(REMOVAL));
-        Keyspace keyspace = primary.server().context().keyspace();
-        assertTrue(keyspace.isAtSpilledWrite(keyspace.spilledTo() - 1));
-        assertFalse(keyspace.isAtSpilledWrite(keyspace.spilledTo()));
+    }
+
+    @Test
+    void aReplicaThatWorksOnItAcknowledgesOtherWritesWithoutThrottlingThem() throws Exception {
+        Node primary = filled(limited("--min-replicas-max-apply-lag", "100"));
+        Node replica = testbed.add(CrashingServer.PROGRAM.withOptions(
+                SMALL_HEAP, "-Dcrash.step=SPILLED", "-Dcrash.passage=1", "-Dcrash.way=STALL"));
+        Await.awaitInSync(primary::info, replica.startAsReplicaOf(primary)::info);
+        primary.call("CONFIG", "SET", "min-replicas-to-ack", 1);
+        primary.awaitReply("OK", "SET", "other", 0);
+        assertEquals(REMOVED, primary.reply(REMOVAL));
+        Await.await("a lag far above the limit", () -> Long.parseLong(replica.field("apply_lag_millis")) > 1500);
+        assertEquals("OK", primary.reply("SET", "other", 1));
+        primary.awaitInfo("apply_throttled:0");
     }
 
     @Test
