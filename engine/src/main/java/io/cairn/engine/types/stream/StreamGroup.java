@@ -158,8 +158,9 @@ public final class StreamGroup {
         stream.batch.needs().expectRows(2 * consumer.pending());
         byte[] claims = StreamRows.claims(stream.version, name, consumer.name());
         if (consumer.pending() > 0) {
+            boolean hasOwnerRows = hasOwnerRows(); // spares a lookup of each entry
             stream.deleteRows(claims, StreamRows.prefixEnd(claims), claim -> {
-                removePending(StreamRows.id(claim));
+                removePending(StreamRows.id(claim), hasOwnerRows);
                 pending--;
             });
         }
@@ -167,6 +168,14 @@ public final class StreamGroup {
         known.remove(ByteBuffer.wrap(consumer.name()));
         consumerCount--;
         changed = true;
+    }
+
+    private boolean hasOwnerRows() {
+        byte[] scope = StreamRows.scope(stream.version, StreamRows.OWNER, name);
+        try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
+            cursor.seekToFirst();
+            return cursor.valid();
+        }
     }
 
     private byte[] consumerKey(byte[] consumer) {
@@ -287,7 +296,7 @@ public final class StreamGroup {
             stream.batch.rows().delete(Family.ROWS, key(StreamRows.NACKED, id));
             stream.batch.rows().delete(Family.ROWS, StreamRows.queuedKey(stream.version, name, entry.nackNumber(), id));
         } else {
-            removePending(id);
+            removePending(id, !entry.named());
             stream.batch.rows().delete(Family.ROWS, claimKey(id, entry.consumer()));
             owner(entry).pending(-1);
         }
@@ -301,16 +310,11 @@ public final class StreamGroup {
         return owner;
     }
 
-    private void removePending(StreamId id) {
-        byte[] key = key(StreamRows.PENDING, id);
-        byte[] row = stream.batch.rows().get(Family.ROWS, key);
-        if (row == null) {
-            throw notPending(id);
-        }
-        if (!StreamRows.isNamed(row)) {
+    private void removePending(StreamId id, boolean mayHaveOwnerRow) {
+        if (mayHaveOwnerRow) {
             stream.batch.rows().delete(Family.ROWS, key(StreamRows.OWNER, id));
         }
-        stream.batch.rows().delete(Family.ROWS, key);
+        stream.batch.rows().delete(Family.ROWS, key(StreamRows.PENDING, id));
     }
 
     /** Visits the pending entries between two IDs, both inclusive, until the visitor returns false. */
@@ -339,18 +343,14 @@ public final class StreamGroup {
                 StreamId id = StreamRows.id(cursor.key());
                 PendingEntry entry = pending(id);
                 if (entry == null) {
-                    throw notPending(id);
+                    throw new StorageException("stream of version " + stream.version
+                            + " has a claim on an entry that is not pending: " + id);
                 }
                 if (!visitor.test(entry)) {
                     return;
                 }
             }
         }
-    }
-
-    private StorageException notPending(StreamId id) {
-        return new StorageException(
-                "stream of version " + stream.version + " has a claim on an entry that is not pending: " + id);
     }
 
     /** Returns the ID of the first or last pending entry. There must be at least one. */
