@@ -327,4 +327,27 @@ class SharedSettingsIT {
         group.awaitHealthy();
         assertEquals(fullResyncs, NodeGroup.of(old).fullResyncs());
     }
+
+    @Test
+    @Tag("full")
+    void aNewMemberDoesNotImposeItsUsersOnAnOlderGroup() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        create();
+        for (Node node : nodes) {
+            node.stop();
+            node.with(SHARING).with("--user", "only" + node.port(), "on", ">secret");
+        }
+        nodes.start();
+        Node added = testbed.add(Program.IN_PROCESS).with(Presets.group(Presets.NEVER_MILLIS, Presets.patient(1)));
+        added.with(SHARING).with("--cluster-manual-failover-timeout", "" + Await.PATIENCE_MILLIS);
+        StandaloneGroup.create(nodes.plus(List.of(added.start())));
+        added.awaitReply("master_link_status:up", "INFO", "replication");
+        added.text("GROUP", "FAILOVER");
+        added.awaitCounting(3);
+        added.text("ACL", "SETUSER", "marker");
+        for (Node node : nodes) {
+            node.awaitReply("marker", "ACL", "USERS");
+            assertEquals("OK", node.text("AUTH", "retired", "old"));
+        }
+    }
 }

@@ -21,6 +21,12 @@ record BusMembers(ClusterService cluster) implements SharingMembers {
     }
 
     @Override
+    public boolean isPrimary() {
+        Topology now = cluster.control().topology();
+        return now.votes() && !now.myself().is(NodeFlag.REPLICA);
+    }
+
+    @Override
     public boolean includes(String node) {
         return cluster.control().topology().node(node) != null;
     }

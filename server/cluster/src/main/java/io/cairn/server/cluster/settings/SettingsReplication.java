@@ -43,11 +43,11 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     private final Replication replication;
     private final CommittedOffset committed;
     private final SharingMembers members;
-    private final boolean isNewMember;
     private final SettingsEditor editor;
     private final PeriodicTask retries;
     private final Set<Setting> deferred = new ConcurrentSkipListSet<>(); // changed while this node is a candidate
     private volatile boolean isTooLarge; // whether the changes that have had to wait do not fit
+    private boolean isNewMember; // it has started outside the group, and has not been a replica in it
     private long oversizedRevision = -1; // at which the users did not fit into a complete document
     private volatile long unconfirmedOffset; // whose commit confirms the last change, or 0
     private volatile boolean cannotStore;
@@ -210,7 +210,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     /** A new group takes the users of its primary. An upgraded one waits until that would change nobody's access. */
     private void completeIfDue() {
         long revision = settings.document().revisions().latest();
-        if (editor.isComplete() || revision == oversizedRevision || !members.hasJoined()) {
+        if (editor.isComplete() || revision == oversizedRevision || !members.isPrimary()) {
             return;
         }
         if (settings.document().isComplete()
@@ -233,6 +233,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (isReplica()) {
             deferred.clear();
             isTooLarge = false;
+            isNewMember &= !members.hasJoined(); // the group is older than this member, whose users may be outdated
         }
     }
 

@@ -9,6 +9,9 @@ public interface SharingMembers {
     /** Whether this node has its place in a group. */
     boolean hasJoined();
 
+    /** Whether the group has this node as its primary. A joining replica still leads its own history for a moment. */
+    boolean isPrimary();
+
     /** Whether the node with this ID is known. */
     boolean includes(String node);
 
