@@ -2,7 +2,6 @@ package io.cairn.server.types;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
@@ -56,7 +55,9 @@ final class PackingIT {
             }
             Await.awaitText("100", () -> copy.text("ZSCORE", "zset", LONG));
             for (RespClient each : List.of(client, copy)) {
-                assertTrue(inRows(each, "hash") && inRows(each, "zset"));
+                boolean hasMoved = each.equals(client) || engine.equals("rocksdb"); // replay in memory moves nothing
+                assertEquals(hasMoved, inRows(each, "hash"));
+                assertEquals(hasMoved, inRows(each, "zset"));
                 assertEquals("100", each.text("HGET", "hash", "n"));
                 assertEquals(LONG, each.text("HGET", "hash", "url"));
             }
