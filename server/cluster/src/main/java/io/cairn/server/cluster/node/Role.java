@@ -119,7 +119,7 @@ final class Role {
                 () -> {
                     if (change == changes) {
                         isLeading = false;
-                        followed = before; // Following it anew would start a full resync.
+                        followed = before; // Following it again would start a full resync.
                     }
                 });
     }
