@@ -14,8 +14,10 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.AppliedCommands;
 import io.cairn.server.net.LoopWatch;
 import io.cairn.server.persistence.Loading;
+import io.cairn.server.session.Session;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -209,6 +211,11 @@ public final class Server implements AutoCloseable {
         return clients.table().commands().stream()
                 .map(CommandTable.Entry::command)
                 .toList();
+    }
+
+    /** The connected clients. */
+    public Collection<Session> sessions() {
+        return clients.sessions.all();
     }
 
     /** The cluster state and operations of this node; null if cluster mode is disabled. */

@@ -142,7 +142,7 @@ final class Waiter implements Suspension, Outcome {
             missed = missed.isEmpty() ? new HashSet<>() : missed;
             missed.add(ByteBuffer.wrap(key));
         }
-        if (state != State.WAITING) {
+        if (state != State.WAITING || session.isClosing()) { // a socket is closed before its client is released
             return false;
         }
         state = State.CLAIMED;

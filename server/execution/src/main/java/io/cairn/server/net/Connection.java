@@ -228,6 +228,7 @@ final class Connection extends ChannelInboundHandlerAdapter
                 : session().isClosing();
         if (ends && life.compareTo(Life.ENDING) < 0 && replyQueue.isDone()) {
             life = Life.ENDING;
+            session().closeAfterReply(); // a blocked client must not be served any more
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
     }

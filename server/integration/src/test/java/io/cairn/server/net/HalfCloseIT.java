@@ -3,9 +3,12 @@ package io.cairn.server.net;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.session.ClientConnection;
+import io.cairn.server.session.Session;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -93,6 +96,47 @@ final class HalfCloseIT {
             assertEquals(":1\r\n", other.call("RPUSH", "list", "x"));
             assertEquals(":1\r\n", other.call("LLEN", "list"));
             assertEquals(":0\r\n", other.call("EXISTS", "a"));
+        }
+    }
+
+    /** The event loop stops between closing the socket and releasing the client, while the other one runs a push. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBlockedClientTakesNothingOnceItsSocketIsClosed(boolean isKilled) throws IOException {
+        try (RunningServer server = RunningServer.inMemory();
+                RawClient other = server.connect();
+                RawClient wire = server.connect()) {
+            wire.send("BLPOP list 0\r\n");
+            other.await("clients", "blocked_clients:1");
+            assertEquals(
+                    2,
+                    server.sessions().stream()
+                            .map(each -> each.wire().ioThread())
+                            .distinct()
+                            .count());
+            ClientConnection blocked = server.sessions().stream()
+                    .filter(Session::isDeferred)
+                    .findAny()
+                    .orElseThrow()
+                    .wire();
+            CompletableFuture<Void> closed = new CompletableFuture<>();
+            CompletableFuture<Void> pushed = new CompletableFuture<>();
+            blocked.channel().closeFuture().addListener(done -> {
+                closed.complete(null);
+                pushed.join();
+            });
+            try {
+                if (isKilled) {
+                    blocked.kill();
+                } else {
+                    wire.sendsNoMore();
+                }
+                closed.join();
+                assertEquals(":1\r\n", other.call("RPUSH", "list", "x"));
+                assertEquals(":1\r\n", other.call("LLEN", "list"));
+            } finally {
+                pushed.complete(null);
+            }
         }
     }
 

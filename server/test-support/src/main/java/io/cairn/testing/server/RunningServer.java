@@ -10,6 +10,7 @@ import io.cairn.server.cluster.ClusterStart;
 import io.cairn.server.command.Command;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.session.Session;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -132,6 +134,10 @@ public final class RunningServer implements AutoCloseable {
 
     public int port() {
         return server.port();
+    }
+
+    public Collection<Session> sessions() {
+        return server.sessions();
     }
 
     /** What it does in a cluster; it must be in one. */
