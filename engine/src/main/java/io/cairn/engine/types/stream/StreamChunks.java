@@ -2,7 +2,12 @@ package io.cairn.engine.types.stream;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CanonicalInteger;
 import io.cairn.engine.types.element.Packed;
@@ -30,6 +35,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamChunks extends ValueChunks {
     private static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
+
+    /** The kinds of rows that the transfer holds all at once. */
+    private static final byte[] HELD_ROWS = {
+        StreamRows.GROUP, StreamRows.CONSUMER, StreamRows.PRODUCER, StreamRows.ORDER, StreamRows.NACKED
+    };
+
+    /** The pending entries that one chunk reads, in all groups together. */
+    private static final int MAX_PENDING = 16 * MAX_ELEMENTS;
 
     private record Delivery(Consumer consumer, long millis, long deliveries) {}
 
@@ -67,6 +80,7 @@ final class StreamChunks extends ValueChunks {
     protected void follow(CommandBatch batch, byte[] row) {
         stream = StoredStream.of(batch, row);
         if (!isBegun) {
+            requireHeap(batch, MetaRow.version(row));
             Source groupsOnly = sink -> StreamDrain.drainGroups(0, new byte[0], row, new BatchElements(batch), sink);
             add("RESTORE", MIN_UNFINISHED_MILLIS, serializer.payload(row, groupsOnly));
             for (StreamGroup group : stream.groups()) {
@@ -79,6 +93,23 @@ final class StreamChunks extends ValueChunks {
                 });
             }
             isBegun = true;
+        }
+    }
+
+    /** A row is on the heap up to three times: in the buffers of the payload, in its array, and as a name. */
+    private static void requireHeap(CommandBatch batch, long version) {
+        long spareBytes = batch.settings().maxHeapBytes();
+        for (byte kind : HELD_ROWS) {
+            try (RowCursor rows =
+                    batch.rows().cursor(Family.ROWS, StreamRows.start(version, kind), StreamRows.end(version, kind))) {
+                for (rows.seekToFirst(); rows.valid() && spareBytes >= 0; rows.next()) {
+                    spareBytes -= 3L * (rows.key().length + rows.value().length) + HeapReservation.CHUNK_BYTES;
+                }
+            }
+        }
+        if (spareBytes < 0) {
+            throw new StorageException("OOM heap budget exceeded by the groups, consumers and producers of a stream."
+                    + " Delete some, or raise memory-budget or maxmemory-clients");
         }
     }
 
@@ -205,13 +236,15 @@ final class StreamChunks extends ValueChunks {
         StreamId from = sent.next();
         StreamId to = StreamId.LAST;
         Map<StreamGroup, List<PendingEntry>> pending = new LinkedHashMap<>();
+        long perGroup = Math.min(
+                MAX_ELEMENTS, 1 + MAX_PENDING / Math.max(1, stream.state().groups()));
         for (StreamGroup group : stream.groups()) {
             List<PendingEntry> found = new ArrayList<>();
             group.visitPending(from, to, entry -> {
                 found.add(entry);
-                return found.size() < MAX_ELEMENTS;
+                return found.size() < perGroup;
             });
-            to = found.size() < MAX_ELEMENTS ? to : found.get(found.size() - 1).id();
+            to = found.size() < perGroup ? to : found.get(found.size() - 1).id();
             pending.put(group, found);
         }
         NavigableMap<StreamId, List<byte[]>> entries = new TreeMap<>();

@@ -141,6 +141,29 @@ final class LargeMoveIT {
     }
 
     @Test
+    void refusesAStreamWhoseConsumersExceedTheHeapBudget() throws IOException {
+        try (RunningServer one = source(new FixedCluster());
+                RunningServer other = target();
+                RawClient wire = one.connect();
+                RawClient there = other.connect()) {
+            wire.call("XGROUP", "CREATE", "{a}stream", "g", "0", "MKSTREAM");
+            for (int i = 0; i < 3000; i++) {
+                wire.call("XGROUP", "CREATECONSUMER", "{a}stream", "g", text(i).repeat(20));
+            }
+            String[] migrate = {"MIGRATE", "127.0.0.1", "" + other.port(), "{a}stream", "0", "60000"};
+            assertEquals("+OK\r\n", wire.call("CONFIG", "SET", "maxmemory-clients", "8mb"));
+            String refusal = wire.call(migrate);
+            assertTrue(refusal.startsWith("-OOM ") && refusal.contains("memory-budget"), refusal);
+            assertEquals(":1\r\n", wire.call("DBSIZE"));
+            assertEquals(":0\r\n", there.call("DBSIZE"));
+
+            wire.call("CONFIG", "SET", "maxmemory-clients", "64mb");
+            assertEquals("+OK\r\n", wire.call(migrate));
+            assertEquals(":1\r\n", there.call("DBSIZE"));
+        }
+    }
+
+    @Test
     void aRealReplicaOfTheTargetHasTheStream() throws IOException {
         FixedCluster cluster = new FixedCluster();
         try (RunningServer one = source(cluster);

@@ -2,6 +2,8 @@ package io.cairn.server.command.keys;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
+import io.cairn.platform.heap.HeapLimit;
+import io.cairn.server.command.CommandException;
 
 /**
  * Buffers a consumer group's pending entries until they are matched with their consumers. It uses 32 bytes per entry,
@@ -18,6 +20,11 @@ final class PendingEntries {
 
     /** Clears the buffer and sizes it for the given number of entries. */
     void begin(long entries) {
+        if (entries > HeapLimit.CLIENTS.bytes() / WORDS / Long.BYTES) {
+            throw new CommandException(
+                    "OOM the " + entries
+                            + " pending entries of a consumer group do not fit into the heap: acknowledge some, or raise memory-budget");
+        }
         parts = new long[(int) ((entries + PART - 1) / PART)][];
         count = 0;
     }

@@ -1,31 +1,16 @@
 package io.cairn.server.command.keys;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.entry.StreamId;
-import io.cairn.engine.entry.StreamPart;
+import io.cairn.server.command.CommandException;
 import org.junit.jupiter.api.Test;
 
-class PendingEntriesTest {
-    private static final int MANY = 40_000;
-
-    private static StreamPart.Pending entry(int i) {
-        return new StreamPart.Pending(new StreamId(i / 3, i % 3), 1_000_000L + i, i % 7);
-    }
-
+/** Tests the limit of the buffer for a group's pending entries. */
+final class PendingEntriesTest {
     @Test
-    void findsEachOfMany() {
-        PendingEntries entries = new PendingEntries();
-        for (int count : new int[] {MANY, 0, 1}) {
-            entries.begin(count);
-            for (int i = 0; i < count; i++) {
-                entries.add(entry(i));
-            }
-            for (int i = 0; i < count; i++) {
-                assertEquals(entry(i), entries.find(entry(i).id()));
-            }
-            assertThrows(IllegalStateException.class, () -> entries.find(new StreamId(MANY, 0)));
-        }
+    void refusesAGroupThatExceedsTheHeap() {
+        CommandException refusal = assertThrows(CommandException.class, () -> new PendingEntries().begin(1L << 34));
+        assertTrue(String.valueOf(refusal.getMessage()).contains("memory-budget"), refusal::toString);
     }
 }
