@@ -8,6 +8,7 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.ResumeNote;
+import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
@@ -24,6 +25,7 @@ import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnconfirmedTail;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.rows.rocks.MemoryBudget;
@@ -363,6 +365,16 @@ public final class Engine implements Closeable {
         Eviction.Order order = eviction.settings().order();
         boolean usesAccesses = order == Eviction.Order.LAST_USED || order == Eviction.Order.LEAST_USED;
         return active.checkpoint(guard, usesAccesses ? AccessSource.of(context) : AccessSource.NONE);
+    }
+
+    /**
+     * Returns the disk space for the sort of a new snapshot.
+     *
+     * @param isStored whether the snapshot is written to this node's disk, where it needs about the size of the store
+     */
+    public SortQuota sortQuota(boolean isStored) {
+        long neededBytes = isStored && keyspace().store() instanceof DiskStore disk ? disk.fileBytes() : 0;
+        return new SortQuota(() -> janitor.spareBytes() - neededBytes);
     }
 
     /**

@@ -17,6 +17,8 @@ import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Pin;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -210,8 +212,39 @@ public final class Checkpoint implements Closeable {
         return scan(spaces(), fromSpace, fromKey);
     }
 
+    /** Runs often while a scan is sorting, on the thread that waits for the next keys. An exception ends the scan. */
+    @FunctionalInterface
+    public interface SortListener {
+        void onProgress() throws IOException;
+    }
+
+    /**
+     * Starts a scan in version order, which reads the rows sequentially. Rows in memory stay in key order.
+     *
+     * @param quota unless the scan starts at the first key, that of the scan which has reached the position
+     */
+    public KeyScan scan(int fromSpace, byte[] fromKey, SortQuota quota, SortListener listener) {
+        if (view.scanPool() == null) {
+            return scan(fromSpace, fromKey);
+        }
+        DeferredKeys deferred =
+                new DeferredKeys(view, state.hasSlots(), quota, path.resolveSibling(""), () -> report(listener));
+        return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned, deferred);
+    }
+
+    private void report(SortListener listener) {
+        try {
+            if (abandoned) {
+                throw new InterruptedIOException("checkpoint read was cancelled");
+            }
+            listener.onProgress();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     private KeyScan scan(BitSet spaces, int fromSpace, byte[] fromKey) {
-        return new KeyScan(view, state, spaces, fromSpace, fromKey, () -> abandoned);
+        return new KeyScan(view, state, spaces, fromSpace, fromKey, () -> abandoned, null);
     }
 
     /** The current access statistics of a key that a {@link #scan} has returned, or null if there are none. */

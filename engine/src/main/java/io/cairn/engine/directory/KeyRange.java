@@ -24,8 +24,9 @@ public final class KeyRange {
      *
      * @param space the key's slot in cluster mode, otherwise its database
      * @param rows the view from which its elements are read
+     * @param rank its position among the keys in version order, or null if it is in key order
      */
-    public record Key(int space, int db, byte[] name, byte[] row, RowView rows) {}
+    public record Key(int space, int db, byte[] name, byte[] row, RowView rows, byte @Nullable [] rank) {}
 
     private final List<Key> keys;
     private long rowsRead;
@@ -34,7 +35,7 @@ public final class KeyRange {
         this.keys = keys;
     }
 
-    /** The keys in order. There is at least one. */
+    /** The keys in order. There is at least one, and either all or none have a rank. */
     public List<Key> keys() {
         return keys;
     }

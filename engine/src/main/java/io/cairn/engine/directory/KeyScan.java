@@ -13,9 +13,12 @@ import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.ValueReadAhead;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -25,9 +28,14 @@ import org.jspecify.annotations.Nullable;
  * can take turns calling {@link #next} and then read their ranges in parallel. The rows of small values are
  * {@linkplain ValueReadAhead read ahead}.
  *
+ * <p>A scan in <em>version order</em> returns the keys that have rows after all others, as {@link DeferredKeys}.
+ *
  * <p><i>Thread-safe.</i>
  */
 public final class KeyScan implements AutoCloseable {
+    /** The space that denotes the keys in version order. In a position, their rank takes the place of their name. */
+    public static final int VERSION_SPACE = Integer.MAX_VALUE - 1;
+
     /** The assumed size of an element that has its own row. */
     private static final int ELEMENT_BYTES = 32;
 
@@ -36,6 +44,10 @@ public final class KeyScan implements AutoCloseable {
     private final BitSet spaces;
     private final BooleanSupplier isAbandoned;
     private final ValueReadAhead ahead;
+    private final @Nullable DeferredKeys deferred;
+    private final int fromSpace;
+    private final byte[] fromKey;
+    private boolean isBeforeStart; // the keys are read only to defer them again
     private int space;
     private byte[] firstKey;
     private @Nullable RowCursor cursor;
@@ -47,18 +59,35 @@ public final class KeyScan implements AutoCloseable {
             BitSet spaces,
             int fromSpace,
             byte[] fromKey,
-            BooleanSupplier isAbandoned) {
+            BooleanSupplier isAbandoned,
+            @Nullable DeferredKeys deferred) {
         this.view = view;
         this.state = state;
         this.spaces = spaces;
         this.isAbandoned = isAbandoned;
-        this.space = spaces.nextSetBit(fromSpace);
-        this.firstKey = space == fromSpace ? fromKey : SystemRows.EMPTY;
+        this.deferred = deferred;
+        this.fromSpace = fromSpace;
+        this.fromKey = fromKey;
+        this.isBeforeStart = deferred != null && deferred.isRepeated();
+        this.space = spaces.nextSetBit(isBeforeStart ? 0 : fromSpace);
+        this.firstKey = space == fromSpace && !isBeforeStart ? fromKey : SystemRows.EMPTY;
         this.ahead = new ValueReadAhead(view, this::read);
     }
 
     /** Returns the next keys, with values of roughly the given total size, or null after the last key. */
     public synchronized @Nullable KeyRange next(long bytes) throws IOException {
+        try {
+            List<KeyRange.Key> keys = nextInKeyOrder(bytes);
+            if (keys.isEmpty() && deferred != null) {
+                keys = nextInVersionOrder(deferred, bytes);
+            }
+            return keys.isEmpty() ? null : new KeyRange(keys);
+        } catch (UncheckedIOException e) {
+            throw Objects.requireNonNull(e.getCause());
+        }
+    }
+
+    private List<KeyRange.Key> nextInKeyOrder(long bytes) throws IOException {
         List<KeyRange.Key> keys = new ArrayList<>();
         for (long taken = 0; taken < bytes; ) {
             ValueReadAhead.Key key = nextKey();
@@ -66,10 +95,27 @@ public final class KeyScan implements AutoCloseable {
                 break;
             }
             byte[] name = MetaKey.name(key.metaKey());
-            keys.add(new KeyRange.Key(key.space(), db(key), name, key.row(), key.rows()));
-            taken += name.length + key.row().length + Math.max(key.loadedBytes(), estimatedRowBytes(key.row()));
+            keys.add(new KeyRange.Key(key.space(), db(key), name, key.row(), key.rows(), null));
+            taken += size(name, key.row(), key.loadedBytes());
         }
-        return keys.isEmpty() ? null : new KeyRange(keys);
+        return keys;
+    }
+
+    private List<KeyRange.Key> nextInVersionOrder(DeferredKeys sorted, long bytes) {
+        List<KeyRange.Key> keys = new ArrayList<>();
+        for (long taken = 0; taken < bytes; ) {
+            KeyRange.Key key = sorted.next(fromSpace == VERSION_SPACE ? fromKey : SystemRows.EMPTY);
+            if (key == null) {
+                break;
+            }
+            keys.add(key);
+            taken += size(key.name(), key.row(), sorted.loadedBytes());
+        }
+        return keys;
+    }
+
+    private static long size(byte[] name, byte[] row, long loadedBytes) {
+        return Math.max(loadedBytes, estimatedRowBytes(row)) + name.length + row.length;
     }
 
     /** Implements {@link Checkpoint#drain(int, byte[], Predicate, EntrySink)} for the remaining keys. */
@@ -107,6 +153,29 @@ public final class KeyScan implements AutoCloseable {
     }
 
     private ValueReadAhead.@Nullable Key read() {
+        while (advance()) {
+            if (deferred == null) {
+                return current();
+            }
+            isBeforeStart = isBeforeStart && precedesStart();
+            if (!isBeforeStart || MetaRow.inRows(cursor().head())) {
+                ValueReadAhead.Key key = current();
+                if (!deferred.offer(key) && !isBeforeStart) {
+                    return key;
+                }
+            }
+            deferred.progress();
+        }
+        return null;
+    }
+
+    private boolean precedesStart() {
+        return space < fromSpace
+                || (space == fromSpace && Arrays.compareUnsigned(MetaKey.name(cursor().key()), fromKey) < 0);
+    }
+
+    /** Moves to the next key, and returns whether there is one. */
+    private boolean advance() {
         if (cursor != null) {
             cursor.next();
         }
@@ -115,9 +184,10 @@ public final class KeyScan implements AutoCloseable {
             space = spaces.nextSetBit(space + 1);
             firstKey = SystemRows.EMPTY;
         }
-        if (space < 0) {
-            return null;
-        }
+        return space >= 0;
+    }
+
+    private ValueReadAhead.Key current() {
         byte[] metaKey = cursor().key();
         try {
             return new ValueReadAhead.Key(space, metaKey, cursor().value(), view);
@@ -160,5 +230,8 @@ public final class KeyScan implements AutoCloseable {
         space = -1;
         ahead.close();
         closeCursor();
+        if (deferred != null) {
+            deferred.close();
+        }
     }
 }

@@ -9,7 +9,11 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
@@ -292,6 +296,35 @@ public final class Staging implements Closeable {
      */
     public Part part(int number, boolean bySlot, ObjIntConsumer<byte[]> onKey) {
         return new Part(number, bySlot == options.slots(), onKey);
+    }
+
+    /** Like {@link #part}, for keys in any order. Call {@link #requireDistinctKeys} after the last commit. */
+    public Part unorderedPart(int number) {
+        return new Part(number, false, (key, db) -> {});
+    }
+
+    /** Throws if the committed parts had a key more than once. It reads the names of all keys. */
+    public void requireDistinctKeys() throws IOException {
+        BulkLoad loading = bulk;
+        long distinct = loading != null ? loading.countKeys() : countKeys(Objects.requireNonNull(store));
+        if (distinct != state().allKeys()) {
+            throw new IOException("the snapshot has duplicate keys: " + distinct + " of its " + state().allKeys()
+                    + " keys are distinct");
+        }
+    }
+
+    private long countKeys(RowView rows) {
+        long count = 0;
+        for (int namespace : state().namespaces()) {
+            byte[] from = SystemRows.namespaceStart(namespace);
+            byte[] to = SystemRows.namespaceStart(namespace + 1);
+            try (RowCursor keys = rows.cursor(Family.META, from, to, ReadOptions.DISK_ONCE)) {
+                for (keys.seekToFirst(); keys.valid(); keys.next()) {
+                    count++;
+                }
+            }
+        }
+        return count;
     }
 
     /** Keys that one thread loads. They count as loaded after {@link #flush} and {@link #commit}. */

@@ -14,6 +14,9 @@ public enum ReadOptions {
     MEMORY_ONCE,
     /** Like {@link #DISK}, for rows that are {@linkplain #once read once}. */
     DISK_ONCE,
+
+    /** Like {@link #DISK_ONCE}, for a cursor that passes most of a checkpoint. It also reads ahead after a seek. */
+    SEQUENTIAL,
     /**
      * Like {@link #DISK}, for a dry run. The caller holds no key lock, and a command is about to read the rows again.
      */
@@ -28,7 +31,7 @@ public enum ReadOptions {
 
     /** Whether the result is cached and the read counts as an access to its key. */
     public boolean fillsCaches() {
-        return this != MEMORY_ONCE && this != DISK_ONCE;
+        return this != MEMORY_ONCE && this != DISK_ONCE && this != SEQUENTIAL;
     }
 
     /**

@@ -31,11 +31,17 @@ final class ValueLoader implements AutoCloseable {
     private final RowView view;
     private final ScanLimit limit;
     private final long lastVersion;
+    private final ReadOptions mode;
     private final Map<Family, RowCursor> cursors = new EnumMap<>(Family.class);
     private long previousVersion = -1;
     private long endVersion; // of the cursors
 
     ValueLoader(RowView view, ScanLimit limit, long lastVersion) {
+        this(view, limit, lastVersion, ReadOptions.PREFETCH);
+    }
+
+    ValueLoader(RowView view, ScanLimit limit, long lastVersion, ReadOptions mode) {
+        this.mode = mode;
         this.view = view;
         this.limit = limit;
         this.lastVersion = lastVersion;
@@ -98,7 +104,7 @@ final class ValueLoader implements AutoCloseable {
     private RowCursor cursorAt(Family family, byte[] from) {
         RowCursor cursor = cursors.get(family);
         if (cursor == null) {
-            cursor = view.cursor(family, from, SystemRows.versionStart(endVersion), ReadOptions.PREFETCH);
+            cursor = view.cursor(family, from, SystemRows.versionStart(endVersion), mode);
             cursors.put(family, cursor);
             cursor.seekToFirst();
         } else if (isBefore(cursor, from)) {

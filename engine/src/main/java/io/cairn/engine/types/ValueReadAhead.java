@@ -34,7 +34,7 @@ public final class ValueReadAhead implements AutoCloseable {
     /** A 32nd of the heap, and at most 8 MiB. */
     private static final long BUDGET_BYTES = 8L * LargeRows.THRESHOLD_BYTES;
 
-    private static final int ROW_OVERHEAD_BYTES = 48;
+    static final int ROW_OVERHEAD_BYTES = 48;
     private static final int KEY_OVERHEAD_BYTES = 160;
 
     /**
@@ -80,8 +80,8 @@ public final class ValueReadAhead implements AutoCloseable {
             return loadedBytes;
         }
 
-        /** A malformed meta row fails only when its value is drained. */
-        private boolean hasRows() {
+        /** Whether the value is in rows. A malformed meta row fails only when its value is drained. */
+        public boolean hasRows() {
             return row.length > Long.BYTES
                     && MetaRow.inRows(row)
                     && row.length >= SplitRow.headerBytes(row) + Long.BYTES;

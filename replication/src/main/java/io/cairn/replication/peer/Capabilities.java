@@ -46,6 +46,9 @@ public final class Capabilities {
      */
     public static final String SNAPSHOT_CHUNKS = "snapshot-chunks";
 
+    /** The replica accepts chunks in which the keys that have rows are last, and not ordered by name. */
+    public static final String VERSION_ORDER = "version-order";
+
     /**
      * The replica accepts the message {@link #PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
      * while it acknowledges the primary.

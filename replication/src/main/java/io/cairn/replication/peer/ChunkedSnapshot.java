@@ -1,6 +1,7 @@
 package io.cairn.replication.peer;
 
 import java.io.IOException;
+import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -8,7 +9,7 @@ import java.util.regex.Pattern;
  * The line with which a primary announces a snapshot in chunks, in place of the snapshot's length.
  *
  * <pre>
- *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason
+ *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason [ ' versions' ]
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -18,16 +19,25 @@ import java.util.regex.Pattern;
  * @param rows the estimated number of rows, by which progress is measured
  * @param hasSlots whether the keys are ordered by slot instead of by database
  * @param reason {@link #RESUMED}, or the reason code for starting at the beginning
+ * @param content what the chunks contain
  */
-public record ChunkedSnapshot(String token, int streamDb, long rows, boolean hasSlots, String reason) {
+public record ChunkedSnapshot(String token, int streamDb, long rows, boolean hasSlots, String reason, Content content) {
+    /** What chunks contain. */
+    public enum Content {
+        /** RDB data in key order. The line does not name it, so that all releases can parse it. */
+        KEYS,
+        /** RDB data that may end in version order; see {@link Capabilities#VERSION_ORDER}. */
+        VERSIONS
+    }
+
     /** The start of the line. */
     public static final String PREFIX = "$CHUNKS:";
 
     /** The reason code of a transfer that continues at the position which the replica requested. */
     public static final String RESUMED = "resumed";
 
-    private static final Pattern LINE = Pattern.compile(
-            Pattern.quote(PREFIX) + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})");
+    private static final Pattern LINE = Pattern.compile(Pattern.quote(PREFIX)
+            + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})" + "(?: (versions))?");
 
     /** Parses the line, without its terminator. */
     public static ChunkedSnapshot parse(String line) throws IOException {
@@ -40,11 +50,15 @@ public record ChunkedSnapshot(String token, int streamDb, long rows, boolean has
                 Integer.parseInt(parts.group(2)),
                 Long.parseLong(parts.group(3)),
                 parts.group(4).equals("slots"),
-                parts.group(5));
+                parts.group(5),
+                parts.group(6) == null
+                        ? Content.KEYS
+                        : Content.valueOf(parts.group(6).toUpperCase(Locale.ROOT)));
     }
 
     /** Returns the line without its terminator. */
     public String encode() {
-        return PREFIX + token + " " + streamDb + " " + rows + (hasSlots ? " slots " : " databases ") + reason;
+        return PREFIX + token + " " + streamDb + " " + rows + (hasSlots ? " slots " : " databases ") + reason
+                + (content == Content.KEYS ? "" : " " + content.name().toLowerCase(Locale.ROOT));
     }
 }

@@ -30,6 +30,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -275,9 +276,15 @@ public final class ReplicaFeeds {
                 earlier.peer().execute(() -> earlier.drop("the replica has connected again"));
             }
         }
-        if (lease != null) {
-            feed.hold(lease);
+        if (lease == null) {
+            return null;
         }
+        ChunkPlan plan = lease.plan();
+        if (plan == null || !plan.suits(feed.hello())) {
+            lease.close(Resync.Reason.RESUME_UNKNOWN);
+            return null;
+        }
+        feed.hold(lease);
         return lease;
     }
 
@@ -443,6 +450,9 @@ public final class ReplicaFeeds {
         SnapshotOutput output = null;
         try {
             lease = resumed != null ? resumed : acquire(feed, isPsync);
+            if (resumed == null && lease.token() != null) {
+                lease.plan(ChunkPlan.choose(engine, feed.hello()));
+            }
             long offset = lease.checkpoint().state().offset();
             output = new SnapshotOutput(
                     feed.peer(), settings.get().timeoutMillis(), throttle, clock, () -> engine.offset() - offset);
@@ -489,11 +499,11 @@ public final class ReplicaFeeds {
         });
         long startedMillis = clock.monotonicMillis();
         if (token != null) {
-            sender.sendChunks(token, reason, encoders);
+            sender.sendChunks(token, Objects.requireNonNull(lease.plan()), reason, encoders);
         } else if (withMark) {
-            sender.sendUntilMark(engine.options().newId().get(), header(sender));
+            sender.sendUntilMark(engine.options().newId().get(), header(sender), engine.sortQuota(false));
         } else {
-            sender.sendWithLength(engine.options().directory(), header(sender));
+            sender.sendWithLength(engine.options().directory(), header(sender), engine.sortQuota(true));
         }
         sender.progress().finish();
         onPeerThread(feed, () -> feed.sent(token != null || withMark));

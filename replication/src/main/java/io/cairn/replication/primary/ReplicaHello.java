@@ -52,6 +52,7 @@ public record ReplicaHello(
             "psync2",
             Capabilities.FORMER_IDS,
             Capabilities.BACKUP_FOLLOWER,
+            Capabilities.VERSION_ORDER,
             Capabilities.READ_PROBES,
             Capabilities.LARGE_WRITES,
             Capabilities.REPLAY_HINTS,

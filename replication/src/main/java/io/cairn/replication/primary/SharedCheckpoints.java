@@ -41,6 +41,7 @@ final class SharedCheckpoints {
         private final String replica;
         private final @Nullable String token;
         private long suspendedMillis = -1;
+        private volatile @Nullable ChunkPlan plan;
 
         private Lease(Shared shared, String replica, @Nullable String token) {
             this.shared = shared;
@@ -56,6 +57,16 @@ final class SharedCheckpoints {
         @Nullable
         String token() {
             return token;
+        }
+
+        /** The plan of a transfer in chunks, or null until it has been chosen. */
+        @Nullable
+        ChunkPlan plan() {
+            return plan;
+        }
+
+        void plan(ChunkPlan chosen) {
+            plan = chosen;
         }
 
         private boolean isSuspended() {
@@ -190,7 +201,9 @@ final class SharedCheckpoints {
             return null;
         }
         leases.remove(earlier);
-        return lease(earlier.shared, replica, token);
+        Lease resumed = lease(earlier.shared, replica, token);
+        resumed.plan = earlier.plan;
+        return resumed;
     }
 
     synchronized Resync.Reason reasonNotResumed(String token) {
@@ -200,6 +213,7 @@ final class SharedCheckpoints {
     private synchronized void retain(Lease lease) {
         if (lease.token != null && leases.contains(lease)) {
             Lease retained = lease(lease.shared, lease.replica, lease.token);
+            retained.plan = lease.plan;
             retained.suspendedMillis = clock.monotonicMillis();
             leases.remove(lease);
             releaseIfUnusable(retained);
@@ -228,16 +242,17 @@ final class SharedCheckpoints {
     /** Releases retained checkpoints that have exceeded a limit. */
     void tick() {
         for (Lease lease : suspended()) {
-            if (!releaseIfUnusable(lease) && isDiskShort()) {
+            if (!releaseIfUnusable(lease) && isDiskShort(lease.plan)) {
                 lease.close(Resync.Reason.RESUME_DISK_SPACE);
             }
         }
     }
 
     /** Leaves a margin, so that the space is freed before writes are refused. */
-    private boolean isDiskShort() {
+    private boolean isDiskShort(@Nullable ChunkPlan plan) {
         try {
-            return engine.janitor().spareBytes() <= engine.janitor().minFreeBytes() / 4;
+            return engine.janitor().spareBytes() <= engine.janitor().minFreeBytes() / 4
+                    || (plan != null && !plan.hasSpace());
         } catch (StorageException e) {
             LOG.warn("cannot determine the free disk space", e);
             return true;

@@ -1,12 +1,12 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.directory.KeyRange;
-import io.cairn.engine.directory.KeyScan;
+import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.ChunkedSnapshot;
 import io.cairn.replication.peer.SyncProgress;
+import io.cairn.snapshot.CheckpointKeys;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
@@ -43,7 +43,7 @@ final class SnapshotSender {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
     private static final int COPY_BYTES = 256 << 10;
 
-    private static final int RANGE_BYTES = 64 << 10;
+    private static final long KEEPALIVE_MILLIS = 250;
     private static final int ENCODERS_MAX = 8;
 
     private final String replica;
@@ -55,10 +55,11 @@ final class SnapshotSender {
     private final ChunkPosition start;
     private final long rows;
     private final SyncProgress progress;
+    private final CheckpointKeys keys;
+    private final Clock clock;
     private volatile @Nullable ChunkSource chunks;
     private volatile @Nullable RdbWriter plain;
-    private @Nullable KeyRange range; // being written to a plain RDB stream, after earlierRows
-    private long earlierRows;
+    private long writtenMillis; // of the last bytes of a plain RDB stream
     private boolean exportsIndexes;
 
     /** @param start the position from which chunks are sent */
@@ -76,6 +77,9 @@ final class SnapshotSender {
         this.isToCairn = hello.isCairn();
         this.output = output;
         this.start = start;
+        this.keys = new CheckpointKeys(checkpoint, true);
+        this.clock = clock;
+        this.writtenMillis = clock.monotonicMillis();
         this.rows = checkpoint.estimatedRows();
         this.progress = new SyncProgress(start.rows(), rows, clock);
     }
@@ -109,12 +113,14 @@ final class SnapshotSender {
     }
 
     /** Sends chunks, which are encoded on all processors but one. */
-    void sendChunks(String token, Resync.Reason reason, Executor threads) throws IOException {
+    void sendChunks(String token, ChunkPlan plan, Resync.Reason reason, Executor threads) throws IOException {
         AppliedState state = checkpoint.state();
-        String line = new ChunkedSnapshot(token, state.streamDb(), rows, state.hasSlots(), reason.code()).encode();
+        String line = new ChunkedSnapshot(
+                        token, state.streamDb(), rows, state.hasSlots(), reason.code(), plan.content())
+                .encode();
         output.send(text(line + "\r\n"), !start.isEnd());
         int encoders = Math.max(1, Math.min(ENCODERS_MAX, Runtime.getRuntime().availableProcessors() - 1));
-        try (ChunkSource source = ChunkSource.start(checkpoint, start, threads, encoders)) {
+        try (ChunkSource source = ChunkSource.start(checkpoint, start, plan.sort(), threads, encoders)) {
             chunks = source;
             for (ChunkPosition position = start; !position.isEnd(); ) {
                 Chunk chunk = source.next();
@@ -131,17 +137,17 @@ final class SnapshotSender {
         }
     }
 
-    void sendUntilMark(String mark, RdbHeader header) throws IOException {
+    void sendUntilMark(String mark, RdbHeader header, SortQuota sort) throws IOException {
         output.write(text("$EOF:" + mark + "\r\n"));
-        drain(header, output);
+        drain(header, sort, output);
         output.write(text(mark));
     }
 
-    void sendWithLength(Path directory, RdbHeader header) throws IOException {
+    void sendWithLength(Path directory, RdbHeader header, SortQuota sort) throws IOException {
         Path file = Files.createTempFile(directory, "temp-repl-", ".rdb");
         try (FileChannel channel = FileChannel.open(
                 file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.DELETE_ON_CLOSE)) {
-            drain(header, RdbOutput.to(channel));
+            drain(header, sort, RdbOutput.to(channel));
             output.write(text("$" + channel.size() + "\r\n"));
             ByteBuffer buffer = ByteBuffer.allocateDirect(COPY_BYTES);
             for (long at = 0; at < channel.size(); ) {
@@ -164,11 +170,12 @@ final class SnapshotSender {
                 wallMillis / 1000, heapBytes, new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
     }
 
-    private void drain(RdbHeader header, RdbOutput destination) throws IOException {
+    private void drain(RdbHeader header, SortQuota sort, RdbOutput destination) throws IOException {
         RdbWriter writer = new RdbWriter(
                 bytes -> {
                     destination.write(bytes);
-                    advance(rowsDone());
+                    writtenMillis = clock.monotonicMillis();
+                    advance(keys.rowsDone());
                 },
                 options);
         plain = writer;
@@ -182,7 +189,8 @@ final class SnapshotSender {
             } else if (exportsIndexes) {
                 writer.indexesForRedis(checkpoint.indexes());
             }
-            drainKeys(writer);
+            checkpoint.drainImports(writer);
+            keys.write(writer, sort, () -> keepAlive(writer));
         }
         writer.finish();
         if (writer.untimedHashes() > 0) {
@@ -205,28 +213,11 @@ final class SnapshotSender {
         }
     }
 
-    private void drainKeys(RdbWriter writer) throws IOException {
-        checkpoint.drainImports(writer);
-        AppliedState state = checkpoint.state();
-        int db = -1;
-        try (KeyScan scan = checkpoint.scan(0, new byte[0])) {
-            for (KeyRange next = scan.next(RANGE_BYTES); next != null; next = scan.next(RANGE_BYTES)) {
-                earlierRows = rowsDone();
-                range = next;
-                for (KeyRange.Key key : next.keys()) {
-                    if (key.db() != db) {
-                        db = key.db();
-                        writer.database(db, state.keys(db), state.expires(db));
-                    }
-                    writer.nextKeyAccess(checkpoint.access(key));
-                    next.drain(key, writer);
-                }
-            }
+    /** Keeps the replica from timing out during the sort. A newline would corrupt a plain RDB stream. */
+    private void keepAlive(RdbWriter writer) throws IOException {
+        if (clock.monotonicMillis() - writtenMillis >= KEEPALIVE_MILLIS) {
+            writer.keepalive();
         }
-    }
-
-    private long rowsDone() {
-        return earlierRows + (range == null ? 0 : range.rowsRead());
     }
 
     private static ByteBuffer text(String text) {

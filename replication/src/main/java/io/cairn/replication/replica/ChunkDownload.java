@@ -124,6 +124,10 @@ final class ChunkDownload implements Download {
         return note.snapshot().token();
     }
 
+    ChunkedSnapshot.Content content() {
+        return note.snapshot().content();
+    }
+
     /** The position from which the primary must continue. */
     ChunkPosition position() {
         return spool.position();

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The chunks that have been received but not loaded yet, in numbered files. Each file is a <em>segment</em> that starts
- * and ends between keys, so it can be decoded on its own. A value of any size lies within one segment.
+ * and ends between keys, so it can be decoded on its own. A value of any size lies within one segment. The keys
+ * of a segment are all in key order or all in version order.
  *
  * <p>The files are not synced, and most are deleted before they reach the disk. They survive the death of the process.
  * After a power failure, the checksums and positions of the chunks show how much is left.
@@ -135,7 +136,8 @@ final class ChunkSpool implements Closeable {
     private boolean isFull() {
         long limit =
                 number == 0 ? segmentBytes / 4 : segmentBytes * Math.min(GROWTH_MAX, 1 + number / SEGMENTS_PER_GROWTH);
-        return position.isEnd() || (position.isBetweenKeys() && bytes >= limit);
+        boolean endsKeyOrder = position.isInVersionOrder() && !start.isInVersionOrder();
+        return position.isEnd() || (position.isBetweenKeys() && (bytes >= limit || endsKeyOrder));
     }
 
     private Segment endSegment() throws IOException {

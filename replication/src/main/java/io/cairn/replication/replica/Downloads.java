@@ -88,7 +88,10 @@ final class Downloads {
             download.attach(events);
             return download;
         }
-        if (download == null || !hasPartOf(point) || !download.token().equals(snapshot.token())) {
+        if (download == null
+                || !hasPartOf(point)
+                || !download.token().equals(snapshot.token())
+                || download.content() != snapshot.content()) {
             discard();
             throw new IOException("primary resumed a snapshot that this node does not have");
         }

@@ -291,7 +291,7 @@ final class Handshake {
             replconf(messages, "set-cluster-node-id", nodeId);
         }
         if (chunks != null) {
-            replconf(messages, "capa", chunks);
+            replconf(messages, "capa", chunks, "capa", Capabilities.VERSION_ORDER);
         }
         // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);

@@ -83,7 +83,7 @@ final class SegmentLoader {
 
     /** Completes a generation whose last segment an earlier process has committed. */
     void completeOnly() {
-        execute(this::complete);
+        execute(() -> complete(true));
     }
 
     /** Whether a segment is ready for the next free thread, so that receiving more would only use disk space. */
@@ -151,8 +151,9 @@ final class SegmentLoader {
                         requireRunning();
                         return parser.next(file);
                     });
-            try (Staging.Part part =
-                    staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
+            try (Staging.Part part = segment.start().isInVersionOrder()
+                    ? staging.unorderedPart(segment.number())
+                    : staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
                 decoder.decode(part.sink(), context.settings().get().databases(), largeElements);
                 if (!parser.position().encode().equals(segment.end().encode())) {
                     throw new IOException("file " + segment.file() + " was truncated");
@@ -176,11 +177,14 @@ final class SegmentLoader {
         }
         outcome.committed();
         if (segment.end().isEnd()) {
-            complete();
+            complete(segment.start().isInVersionOrder());
         }
     }
 
-    private void complete() throws IOException {
+    private void complete(boolean mayHaveDuplicates) throws IOException {
+        if (mayHaveDuplicates) {
+            staging.requireDistinctKeys();
+        }
         record(ResyncNote.LOADED);
         LocalFiles.deleteRecursively(spool);
         staging.complete(note.point().offset(), note.snapshot().streamDb());

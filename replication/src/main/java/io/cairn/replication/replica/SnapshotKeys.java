@@ -23,7 +23,7 @@ final class SnapshotKeys implements RdbEvents {
 
     @Override
     public void databaseSize(int db, long keys, long expires) {
-        announced.set(loaded.get() + keys);
+        announced.set(Math.max(announced.get(), loaded.get()) + keys);
     }
 
     @Override

@@ -9,13 +9,18 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.testing.Latin1;
 import io.cairn.wal.Region;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
@@ -37,6 +42,8 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaFeedTest {
     private static final long NOW = 1_000_000;
@@ -216,6 +223,59 @@ class ReplicaFeedTest {
         assertNotNull(feed, peer.sent::toString);
         peer.runUntil(() -> feed.state() == ReplicaFeed.State.WAIT_ACK);
         return feed;
+    }
+
+    private Engine engineWithStreams(Clock clock) throws IOException {
+        Engine engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
+        engine.load(sink -> {
+            for (String name : List.of("stream-c", "stream-a", "stream-b")) {
+                sink.begin(0, Latin1.bytes(name), -1, ValueType.STREAM, 0);
+                sink.part(new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, 0));
+                sink.end();
+            }
+        });
+        return engine;
+    }
+
+    /** Each reading of the clock advances it, so the sort appears slow. */
+    @Test
+    void keepsAPlainSnapshotAliveDuringItsSort() throws IOException {
+        AtomicLong now = new AtomicLong(NOW);
+        try (Engine engine = engineWithStreams(TestClock.following(() -> now.addAndGet(300)))) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
+            Peer peer = new Peer();
+            begin(feeds, peer);
+            assertTrue(
+                    peer.sent.toString().matches("(?s).*(\\xfe\\x00){4}.*stream-c.*stream-a.*stream-b.*"),
+                    peer.sent::toString);
+            feeds.close();
+        }
+    }
+
+    /** The encoders start late, as if their sort were slow. */
+    @ParameterizedTest
+    @CsvSource({"version-order, requested versions", "unknown, requested"})
+    void announcesTheOrderOfChunksAndSendsKeepalivesUntilTheFirst(String capability, String end) throws IOException {
+        AtomicLong now = new AtomicLong(NOW);
+        try (Engine engine = engineWithStreams(TestClock.following(now::get))) {
+            Queue<Runnable> encoders = new ConcurrentLinkedQueue<>();
+            ReplicaFeeds feeds =
+                    new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start(), encoders::add, () -> 0);
+            Peer peer = new Peer();
+            peer.writable = true;
+            ReplicaFeed feed = feeds.accept(
+                    peer, ReplicaHello.NONE.withCapability("snapshot-chunks").withCapability(capability), "?", -1);
+            peer.runUntil(() -> !encoders.isEmpty());
+            for (int i = 0; i < 3; i++) {
+                now.addAndGet(SETTINGS.timeoutMillis());
+                feeds.tick();
+                peer.runTasks();
+            }
+            assertTrue(peer.sent.toString().endsWith(end + "\r\n\n\n\n"), peer.sent::toString);
+            new Thread(encoders.remove()).start();
+            peer.runUntil(() -> feed.state() == ReplicaFeed.State.WAIT_ACK);
+            feeds.close();
+        }
     }
 
     /** The log behind a snapshot is bounded while that is sent and loaded; the replica does not begin again at once. */

@@ -12,6 +12,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.KeyScan;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.keyspace.Limits;
@@ -115,8 +116,8 @@ class ChunkDownloadTest {
                 }
             });
             try (Checkpoint checkpoint = primary.checkpoint();
-                    ChunkSource chunks =
-                            ChunkSource.start(checkpoint, ChunkPosition.START, task -> new Thread(task).start(), 2)) {
+                    ChunkSource chunks = ChunkSource.start(
+                            checkpoint, ChunkPosition.START, null, task -> new Thread(task).start(), 2)) {
                 checkpoint.drain(EXPECTED);
                 for (STARTS.add(ChunkPosition.START); !STARTS.get(CHUNKS.size()).isEnd(); ) {
                     Chunk chunk = chunks.next();
@@ -149,9 +150,13 @@ class ChunkDownloadTest {
     }
 
     private void start(int databases) throws IOException {
+        start(databases, false);
+    }
+
+    private void start(int databases, boolean isInMemory) throws IOException {
         EngineOptions options = new EngineOptions(
                 directory,
-                false,
+                isInMemory,
                 true,
                 databases,
                 WalOptions.defaults(),
@@ -457,6 +462,53 @@ class ChunkDownloadTest {
         assertEquals(LinkState.CONNECT, link.state());
         assertLogged("snapshot rejected.*" + reason + ".*");
         assertOldData();
+        assertNothingPartial();
+    }
+
+    /** Sends a chunk between the starts of two spaces, with a string for each letter of {@code keys}. */
+    private void sendKeys(int fromSpace, int toSpace, String keys) {
+        byte[] data = Latin1.bytes(keys.replaceAll("[a-z]", "\0\1$0\1v"));
+        ByteBuffer chunk = ByteBuffer.allocate(41 + data.length).put((byte) 'C');
+        chunk.putInt(data.length)
+                .putInt(data.length)
+                .putInt(0)
+                .putInt(toSpace)
+                .putLong(0)
+                .putInt(0);
+        chunk.putInt(crc(ByteBuffer.allocate(12).putInt(fromSpace).array(), 12)).putInt(crc(data, data.length));
+        receive(chunk.putInt(crc(chunk.array(), 37)).put(data).flip());
+    }
+
+    private static int crc(byte[] bytes, int length) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, length);
+        return (int) crc.getValue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, dc, true", "false, da, false", "false, dd, false", "true, dc, true", "true, da, false"})
+    void acceptsOnlyDistinctKeysInVersionOrder(boolean isInMemory, String last, boolean isValid) throws IOException {
+        if (isInMemory) {
+            stop();
+            start(16, true);
+            follow();
+        }
+        assertEquals(-1, handshake());
+        announce("requested versions");
+        sendKeys(-1, KeyScan.VERSION_SPACE, "ab");
+        if (!isInMemory) {
+            kill();
+            start(16);
+            follow();
+            handshake();
+            announce("resumed versions");
+        }
+        sendKeys(KeyScan.VERSION_SPACE, Integer.MAX_VALUE, last);
+        load();
+        assertEquals(isValid ? 4 : 1, engine.keyspace().state().allKeys());
+        if (!isValid) {
+            assertLogged("snapshot rejected.*duplicate key.*");
+        }
         assertNothingPartial();
     }
 

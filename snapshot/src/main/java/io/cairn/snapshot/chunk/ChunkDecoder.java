@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes a sequence of chunks that starts and ends between keys, and checks that its keys ascend between those two
- * positions. No key can therefore occur twice in a snapshot.
+ * positions. No key can therefore occur twice among those in key order. The loader must count those in version order.
  *
  * <p><i>Confined to the decoding thread.</i>
  */
@@ -52,7 +52,7 @@ public final class ChunkDecoder {
         this.chunks = chunks;
     }
 
-    /** Sends all keys to a sink, which must call {@link #checkOrder} for each. */
+    /** Sends all keys to a sink, which must call {@link #checkOrder} for each unless they are in version order. */
     public void decode(EntrySink sink, int databases, RdbReadOptions.Heap heap) throws IOException {
         RdbReader reader = new RdbReader(this::read, new RdbReadOptions(databases, false, false, BUFFER_BYTES, heap));
         reader.read(sink, RdbEvents.NONE);

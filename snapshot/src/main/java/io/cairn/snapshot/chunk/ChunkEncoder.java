@@ -59,11 +59,18 @@ final class ChunkEncoder {
     void encode(Checkpoint checkpoint, KeyRange range, ChunkPosition start, Output output) throws IOException {
         Run run = new Run(start, output, range::rowsRead);
         List<KeyRange.Key> keys = range.keys();
+        if (keys.get(0).rank() != null && !start.isInVersionOrder()) {
+            if (!start.isBetweenKeys()) {
+                throw invalidPosition();
+            }
+            run.cutBetweenKeys(ChunkPosition.FIRST_VERSION);
+        }
         for (int i = 0; i < keys.size(); i++) {
             KeyRange.Key key = keys.get(i);
-            run.value(key.space(), key.db(), key.name(), checkpoint.access(key), writer -> range.drain(key, writer));
+            ChunkPosition at = ChunkPosition.of(key);
+            run.value(at.space(), key.db(), at.key(), checkpoint.access(key), writer -> range.drain(key, writer));
             if (run.isFull() || i == keys.size() - 1) {
-                run.cutBetweenKeys(ChunkPosition.after(key.space(), key.name()));
+                run.cutBetweenKeys(ChunkPosition.after(key));
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.cairn.snapshot.chunk;
 
+import io.cairn.engine.directory.KeyRange;
+import io.cairn.engine.directory.KeyScan;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -10,7 +12,8 @@ import java.util.zip.CRC32C;
 /**
  * A position in a checkpoint: after all keys that sort before {@code key} in {@code space}, and after the first
  * {@code offset} bytes of the RDB encoding of that key. A space is a slot in cluster mode and a database otherwise.
- * Function libraries and slot imports count as one key in space -1.
+ * Function libraries and slot imports count as one key in space -1. Keys in version order follow all others in
+ * {@link KeyScan#VERSION_SPACE}.
  *
  * <p>The encoding of a key depends only on the checkpoint, so an offset identifies a position within a value of any
  * type.
@@ -29,6 +32,9 @@ public final class ChunkPosition {
 
     static final ChunkPosition FIRST_KEY = new ChunkPosition(0, NO_KEY, 0, 0);
 
+    /** The start of the keys in version order. If there are any, a chunk ends here. */
+    static final ChunkPosition FIRST_VERSION = new ChunkPosition(KeyScan.VERSION_SPACE, NO_KEY, 0, 0);
+
     private final int space;
     private final byte[] key;
     private final long offset;
@@ -39,6 +45,20 @@ public final class ChunkPosition {
         this.key = key;
         this.offset = offset;
         this.rows = rows;
+    }
+
+    /** The position at which a key of a scan starts. */
+    static ChunkPosition of(KeyRange.Key key) {
+        byte[] rank = key.rank();
+        return rank == null
+                ? new ChunkPosition(key.space(), key.name(), 0, 0)
+                : new ChunkPosition(KeyScan.VERSION_SPACE, rank, 0, 0);
+    }
+
+    /** The first position after a key of a scan. */
+    static ChunkPosition after(KeyRange.Key key) {
+        ChunkPosition start = of(key);
+        return after(start.space, start.key);
     }
 
     /** The first position after a key. */
@@ -88,6 +108,11 @@ public final class ChunkPosition {
     /** Whether the position is not within a value, so that decoding can start or end here. */
     public boolean isBetweenKeys() {
         return offset == 0;
+    }
+
+    /** Whether the keys that follow are in version order, so that their names do not ascend. */
+    public boolean isInVersionOrder() {
+        return space == KeyScan.VERSION_SPACE;
     }
 
     /** Whether this is the end of the snapshot. */

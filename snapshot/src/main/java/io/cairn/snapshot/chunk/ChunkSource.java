@@ -3,6 +3,8 @@ package io.cairn.snapshot.chunk;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
 import io.cairn.engine.directory.KeyScan;
+import io.cairn.engine.directory.SortQuota;
+import io.cairn.engine.types.SequentialValues;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
@@ -42,23 +44,32 @@ public final class ChunkSource implements AutoCloseable {
     private @Nullable Throwable failure;
     private boolean isClosed;
 
-    private ChunkSource(Checkpoint checkpoint, ChunkPosition start, int threads) {
+    private ChunkSource(Checkpoint checkpoint, ChunkPosition start, @Nullable SortQuota sort, int threads) {
         this.checkpoint = checkpoint;
-        this.scan = start.space() < 0 ? checkpoint.scan(0, new byte[0]) : checkpoint.scan(start.space(), start.key());
+        ChunkPosition first = start.space() < 0 ? ChunkPosition.FIRST_KEY : start;
+        this.scan = sort == null
+                ? checkpoint.scan(first.space(), first.key())
+                : checkpoint.scan(first.space(), first.key(), sort, this::requireOpen);
         this.rangesMax = 2 * threads + 2;
         long fitting = heap.limitBytes() / ChunkEncoder.TARGET_BYTES / rangesMax;
         this.chunksPerRange = Math.max(1, Math.min(CHUNKS_PER_RANGE_MAX, fitting));
         this.nextStart = start;
     }
 
-    /** Starts encoding. The executor must run each task on its own thread. */
-    public static ChunkSource start(Checkpoint checkpoint, ChunkPosition start, Executor executor, int threads) {
-        ChunkSource source = new ChunkSource(checkpoint, start, threads);
+    /**
+     * Starts encoding. The executor must run each task on its own thread.
+     *
+     * @param sort the quota for version order, which must be the same when the snapshot is resumed, or null for key order
+     */
+    public static ChunkSource start(
+            Checkpoint checkpoint, ChunkPosition start, @Nullable SortQuota sort, Executor executor, int threads) {
+        ChunkSource source = new ChunkSource(checkpoint, start, sort, threads);
         for (int i = 0; i < threads; i++) {
             executor.execute(source::encode);
         }
         long chunks = source.rangesMax * source.chunksPerRange + (long) threads * CHUNKS_PER_THREAD;
-        source.heap.resize(chunks * ChunkEncoder.TARGET_BYTES);
+        long valueBytes = sort == null ? 0 : threads * SequentialValues.MAX_VALUE_BYTES;
+        source.heap.resize(chunks * ChunkEncoder.TARGET_BYTES + valueBytes);
         return source;
     }
 
@@ -120,8 +131,7 @@ public final class ChunkSource implements AutoCloseable {
     }
 
     private static ChunkPosition endOf(KeyRange keys) {
-        KeyRange.Key last = keys.keys().get(keys.keys().size() - 1);
-        return ChunkPosition.after(last.space(), last.name());
+        return ChunkPosition.after(keys.keys().get(keys.keys().size() - 1));
     }
 
     private synchronized Range addRange() throws IOException {

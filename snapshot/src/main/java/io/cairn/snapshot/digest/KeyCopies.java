@@ -6,6 +6,7 @@ import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.platform.files.ExternalSort;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -454,6 +454,12 @@ public final class RdbWriter implements EntrySink {
         }
     }
 
+    /** Selects the current database again and flushes, so that a reader which waits for the next key receives bytes. */
+    public void keepalive() throws IOException {
+        select(Math.max(0, db));
+        flush();
+    }
+
     private void select(int index) throws IOException {
         if (open != ValueType.STREAM) {
             requireClosed("database");

@@ -60,7 +60,8 @@ class ChunkTest {
 
     private static List<Chunk> chunks(Checkpoint checkpoint, ChunkPosition start, int threads) throws IOException {
         List<Chunk> chunks = new ArrayList<>();
-        try (ChunkSource source = ChunkSource.start(checkpoint, start, task -> new Thread(task).start(), threads)) {
+        try (ChunkSource source =
+                ChunkSource.start(checkpoint, start, null, task -> new Thread(task).start(), threads)) {
             for (ChunkPosition position = start; !position.isEnd(); ) {
                 Chunk chunk = source.next();
                 position = chunk.end(position);
@@ -133,7 +134,7 @@ class ChunkTest {
                     engine.context()
                             .accessTable(new AccessTable(AccessTable.MIN_BYTES, UsageClock.LAST_USED, createdMillis));
                     try (ChunkSource source =
-                            ChunkSource.start(checkpoint, position, task -> new Thread(task).start(), 1)) {
+                            ChunkSource.start(checkpoint, position, null, task -> new Thread(task).start(), 1)) {
                         pieced.add(source.next());
                     }
                     position = pieced.get(pieced.size() - 1).end(position);
@@ -166,7 +167,7 @@ class ChunkTest {
             while (!position.isEnd()) {
                 ChunkPosition requested = ChunkPosition.parse(position.encode());
                 try (ChunkSource source =
-                        ChunkSource.start(checkpoint, requested, task -> new Thread(task).start(), 1)) {
+                        ChunkSource.start(checkpoint, requested, null, task -> new Thread(task).start(), 1)) {
                     pieced.add(source.next());
                 }
                 position = pieced.get(pieced.size() - 1).end(position);

@@ -287,16 +287,25 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         try {
             keep();
             for (Family family : Family.values()) {
-                if (database.level0Files(family) > level0FilesMax) {
-                    database.limitReadAhead(
-                            database.level0Files(family),
-                            database.tuning().options().workBytes());
-                    writer.compact(family);
-                }
+                compactAbove(level0FilesMax, family);
             }
         } finally {
             close();
         }
+    }
+
+    private void compactAbove(int level0FilesMax, Family family) {
+        if (database.level0Files(family) > level0FilesMax) {
+            database.limitReadAhead(
+                    database.level0Files(family), database.tuning().options().workBytes());
+            writer.compact(family);
+        }
+    }
+
+    /** Counts the distinct keys that are durable. It first runs the compaction that {@link #finish()} would need. */
+    public long countKeys() {
+        compactAbove(LEVEL_0_FILES_MAX, Family.META);
+        return writer.countRows(Family.META);
     }
 
     /** Closes the store after the files in progress are written. */

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -27,6 +28,7 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.RocksIterator;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -163,6 +165,24 @@ public final class RocksWriter implements AutoCloseable {
         } catch (IOException e) {
             throw new StorageException("cannot read the free space of " + directory, e);
         }
+    }
+
+    /** Counts the rows of a column family by reading all of them. It fails if the database is about to be closed. */
+    public long countRows(Family family) {
+        long[] count = {0};
+        database.work("count rows", db -> {
+            try (org.rocksdb.ReadOptions once = new org.rocksdb.ReadOptions().setFillCache(false);
+                    RocksIterator rows = db.newIterator(database.handle(family), once)) {
+                for (rows.seekToFirst(); rows.isValid(); rows.next()) {
+                    if (compactionsCanceled) {
+                        throw new InterruptedIOException("the store is being closed");
+                    }
+                    count[0]++;
+                }
+                rows.status();
+            }
+        });
+        return count[0];
     }
 
     /** The approximate size of a range in SST files, excluding blob files. */

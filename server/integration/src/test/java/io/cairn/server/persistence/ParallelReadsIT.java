@@ -15,6 +15,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
@@ -266,13 +267,13 @@ final class ParallelReadsIT {
     }
 
     @Test
-    void scansOfAllKeysReadInParallel() throws IOException {
+    void scansInKeyOrderReadInParallel() throws IOException {
         send(numbered("XADD s# 1-1 f #", MEMBERS));
-        assertParallel("SAVE", "scan-read-.*", () -> client.succeed("SAVE"));
         try (RunningServer replica = start();
+                CapabilityFilter link = new CapabilityFilter(server.port(), "version-order");
                 RespClient other = new RespClient(replica.port())) {
             assertParallel("full resync", "scan-read-.*", () -> {
-                other.succeed("REPLICAOF", "127.0.0.1", server.port());
+                other.succeed("REPLICAOF", "127.0.0.1", link.port());
                 awaitInSync(client, other);
             });
             assertParallel(
@@ -281,6 +282,8 @@ final class ParallelReadsIT {
                     () -> CommandRun.of("check-replicas", "--timeout", 180, "-p", server.port())
                             .exited(0));
         }
+        client.succeed("CONFIG", "SET", "min-free-disk-bytes", 1L << 60); // leaves no space for a sort
+        assertParallel("SAVE", "scan-read-.*", () -> client.succeed("SAVE"));
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.cairn.server.persistence;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -9,6 +10,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.snapshot.CheckpointKeys;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -72,7 +74,7 @@ public final class DumpFile implements SnapshotSource {
             if (!mayProceed.getAsBoolean()) {
                 abort();
             }
-            write(checkpoint, path());
+            write(checkpoint, engine.sortQuota(true), path());
             new KnownFiles(directory()).add(path());
             return checkpoint.keys();
         } finally {
@@ -81,7 +83,7 @@ public final class DumpFile implements SnapshotSource {
     }
 
     /** Writes all keys of a checkpoint to a file, replacing any existing one. */
-    public void write(Checkpoint checkpoint, Path file) throws IOException {
+    public void write(Checkpoint checkpoint, SortQuota sort, Path file) throws IOException {
         AppliedState state = checkpoint.state();
         RdbHeader header = new RdbHeader(
                 clock.wallMillis() / 1000,
@@ -103,12 +105,7 @@ public final class DumpFile implements SnapshotSource {
                         "the dump file omits the search indexes (rdb-search-indexes is no) indexes={}", indexes.size());
             }
             checkpoint.drainImports(writer);
-            for (int db = 0; db < state.databases(); db++) {
-                if (state.keys(db) > 0) {
-                    writer.database(db, state.keys(db), state.expires(db));
-                    checkpoint.drain(db, writer);
-                }
-            }
+            new CheckpointKeys(checkpoint, false).write(writer, sort, () -> {});
             if (writer.nonPortableValues() > 0) {
                 LOG.warn(
                         "the dump file has stream values that Redis and Valkey read only if dump-format matches their"

@@ -47,6 +47,8 @@ public enum HeapLimit {
     SNAPSHOT_ELEMENT(Kind.TEMPORARY, ofHeap(1, 4)),
     /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */
     SNAPSHOT_CHUNKS(Kind.RESIDENT, ofHeap(1, 16)),
+    /** The keys that one snapshot sorts by version before it uses a file. */
+    SNAPSHOT_SORT(Kind.RESIDENT, ofHeap(1, 32).atMostMib(64)),
     /** A repair's index of the row cache. */
     REPAIR_INDEX(Kind.TEMPORARY, ofSpare(1, 4)),
     /** The cached rows of the collection that a repair is sorting. */

@@ -197,7 +197,7 @@ public final class RestoredData implements Closeable {
     /** Writes all keys to a dump file; returns their number. */
     public long dump(Path file) throws IOException {
         try (Checkpoint checkpoint = engine.checkpoint()) {
-            new DumpFile(configuration, Clock.SYSTEM).write(checkpoint, file);
+            new DumpFile(configuration, Clock.SYSTEM).write(checkpoint, engine.sortQuota(true), file);
             return checkpoint.keys();
         }
     }

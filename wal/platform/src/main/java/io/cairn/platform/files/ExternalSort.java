@@ -1,4 +1,4 @@
-package io.cairn.snapshot.digest;
+package io.cairn.platform.files;
 
 import io.cairn.platform.heap.HeapLimit;
 import java.io.BufferedInputStream;
@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExternalSort implements Closeable {
     private static final int BUFFER_BYTES = 16 << 10;
+    private static final int MAX_BUFFER_BYTES = 256 << 10;
 
     /** The header of an array and the reference to it. */
     private static final int RECORD_OVERHEAD_BYTES = 28;
@@ -53,6 +54,7 @@ public final class ExternalSort implements Closeable {
 
     private final Path directory;
     private final long heapBytes;
+    private final Runnable onProgress;
     private final List<byte[]> pending = new ArrayList<>();
     private final Deque<Run> runs = new ArrayDeque<>();
     private long pendingBytes;
@@ -64,6 +66,12 @@ public final class ExternalSort implements Closeable {
     }
 
     ExternalSort(Path directory, long heapBytes) {
+        this(directory, heapBytes, () -> {});
+    }
+
+    /** @param onProgress runs for each record that is written to the file, and may throw to abort the sort */
+    public ExternalSort(Path directory, long heapBytes, Runnable onProgress) {
+        this.onProgress = onProgress;
         this.directory = directory;
         this.heapBytes = heapBytes;
     }
@@ -105,8 +113,9 @@ public final class ExternalSort implements Closeable {
     /** Removes the oldest runs and merges them. */
     private Records merge(long count) {
         PriorityQueue<Head> heads = new PriorityQueue<>((a, b) -> Arrays.compareUnsigned(a.record(), b.record()));
+        int bufferBytes = (int) Math.max(BUFFER_BYTES, Math.min(MAX_BUFFER_BYTES, heapBytes / count));
         for (long i = 0; i < count; i++) {
-            advance(new RunReader(runs.remove()), heads);
+            advance(new RunReader(runs.remove(), bufferBytes), heads);
         }
         return () -> {
             Head first = heads.poll();
@@ -134,6 +143,7 @@ public final class ExternalSort implements Closeable {
             for (byte[] record = records.next(); record != null; record = records.next(), count++) {
                 out.writeInt(record.length);
                 out.write(record);
+                onProgress.run();
             }
             out.flush();
             runs.add(new Run(position, count));
@@ -165,8 +175,8 @@ public final class ExternalSort implements Closeable {
         private final DataInputStream in;
         private long left;
 
-        RunReader(Run run) {
-            this.in = new DataInputStream(new BufferedInputStream(new FileInput(run.position()), BUFFER_BYTES));
+        RunReader(Run run, int bufferBytes) {
+            this.in = new DataInputStream(new BufferedInputStream(new FileInput(run.position()), bufferBytes));
             this.left = run.count();
         }
 

@@ -1,4 +1,4 @@
-package io.cairn.snapshot.digest;
+package io.cairn.platform.files;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
