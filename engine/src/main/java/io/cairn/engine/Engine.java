@@ -10,6 +10,7 @@ import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.directory.Staging;
+import io.cairn.engine.directory.StoreProfile;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -388,6 +389,16 @@ public final class Engine implements Closeable {
     /** Starts receiving a keyspace that corresponds to {@code offset} in the replication history {@code id}. */
     public Staging stage(String id, long offset) throws IOException {
         return replacer.stage(id, offset).keepingAccesses(context.settings().usageForm());
+    }
+
+    /** Starts receiving the files of a node that has the same {@link #profile}. */
+    public Staging stageFiles() throws IOException {
+        return Staging.create(data, options, context.settings().limits());
+    }
+
+    /** Returns how this node stores its data. */
+    public StoreProfile profile() {
+        return new StoreProfile(options, context.settings().limits());
     }
 
     /**

@@ -288,12 +288,19 @@ record ReportContent(ReportData data) {
     }
 
     private String resyncs() {
-        ResultTable table = table("seconds", "full, Cairn", "full, Kvrocks", "partial, Cairn", "partial, Kvrocks");
+        ResultTable table = table(
+                "seconds",
+                "full, Cairn with files",
+                "full, Cairn with RDB",
+                "full, Kvrocks",
+                "partial, Cairn",
+                "partial, Kvrocks");
         for (String kind : List.of("hashes", "large-hashes", "streams")) {
             Workload full = data.workload("", kind, "full resync");
             Workload partial = data.workload("", kind, "partial resync");
             table.row(
                     label(kind),
+                    data.workload("", kind, "full resync of files").range(CAIRN, SECONDS),
                     full.range(CAIRN, SECONDS),
                     full.range(KVROCKS, SECONDS),
                     partial.range(CAIRN, SECONDS),

@@ -16,7 +16,7 @@ record Step(String name, String command, boolean keepsDatasets) {
     private static final String ROUNDS = " --rounds 3 --seconds 10 --warmup 40";
     private static final String MIXES = "--parts zipf,uniform";
     private static final String RESYNCS_AND_MIXES =
-            "--parts partial,zipf,uniform --resync-rounds 1 --resync-limit 150 --missed-writes 30000";
+            "--parts files,partial,zipf,uniform --resync-rounds 1 --resync-limit 150 --missed-writes 30000";
     private static final String SLOW_DISK = "--parts uniform --disk slow";
 
     /** The labels of the tables and charts, and the methods in the manual, state the sizes of these steps. */

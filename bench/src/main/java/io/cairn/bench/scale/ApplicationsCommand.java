@@ -32,6 +32,7 @@ public final class ApplicationsCommand implements Callable<Integer> {
     private static final int MAX_HOT_BYTES = 12_000;
 
     private enum Part {
+        FILES,
         FULL,
         PARTIAL,
         BACKLOG,
@@ -58,9 +59,10 @@ public final class ApplicationsCommand implements Callable<Integer> {
     @Option(
             names = "--parts",
             split = ",",
-            defaultValue = "full,partial,reads,zipf,uniform,load,hot",
+            defaultValue = "files,full,partial,reads,zipf,uniform,load,hot",
             description = {
                 "They always run in this order.",
+                "files: a full resync with repl-full-sync-format files, and then full.",
                 "full: the full resync of an empty replica.",
                 "partial: that, and a partial resync after kill -9 of the replica.",
                 "backlog: full, and the replica's rate on a long backlog, relative to its primary's.",
@@ -184,12 +186,20 @@ public final class ApplicationsCommand implements Callable<Integer> {
     /** The parts that change the data least come first. */
     private void run(Applications benchmark, Rotation nodes, ClientDataset data)
             throws IOException, InterruptedException {
-        if (Stream.of(Part.FULL, Part.PARTIAL, Part.BACKLOG, Part.LAGGING).anyMatch(parts::contains)) {
+        if (Stream.of(Part.FILES, Part.FULL, Part.PARTIAL, Part.BACKLOG, Part.LAGGING)
+                .anyMatch(parts::contains)) {
             Resyncs.Sizes sizes = new Resyncs.Sizes(
                     parts.contains(Part.PARTIAL) ? missedWrites : 0,
                     parts.contains(Part.BACKLOG) ? backlogWrites : 0,
                     parts.contains(Part.LAGGING) ? lagBytes : 0);
-            new Resyncs(benchmark.testbed(), benchmark.disk(), benchmark.clients(), data, resyncLimitSeconds, sizes)
+            new Resyncs(
+                            benchmark.testbed(),
+                            benchmark.disk(),
+                            benchmark.clients(),
+                            data,
+                            resyncLimitSeconds,
+                            parts.contains(Part.FILES),
+                            sizes)
                     .measure(nodes, resyncRounds);
         }
         if (parts.contains(Part.READS)) {

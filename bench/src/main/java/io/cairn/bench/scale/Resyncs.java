@@ -10,6 +10,7 @@ import io.cairn.bench.recovery.ReplicationPair;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -28,10 +29,18 @@ import redis.clients.jedis.Response;
  * <p><i>Confined to the main thread.</i>
  *
  * @param limitSeconds the time after which a resync is abandoned, and its rate is estimated from its progress
+ * @param copiesFiles whether this checkout first gives another replica a full resync of files
  */
 record Resyncs(
-        Testbed testbed, SlowDisk disk, Node.Clients clients, ClientDataset data, int limitSeconds, Sizes sizes) {
+        Testbed testbed,
+        SlowDisk disk,
+        Node.Clients clients,
+        ClientDataset data,
+        int limitSeconds,
+        boolean copiesFiles,
+        Sizes sizes) {
     private static final String FULL = "full resync";
+    private static final String FILES = "full resync of files";
     private static final String PARTIAL = "partial resync";
     private static final String BACKLOG = "long backlog";
     private static final String LAGGING = "lagging restart";
@@ -66,7 +75,7 @@ record Resyncs(
 
         @Override
         public String toString() {
-            String unit = what.equals(FULL) ? "key" : "write";
+            String unit = what.startsWith(FULL) ? "key" : "write";
             return String.format(
                     Locale.ROOT,
                     "%,.0f %ss/s, %s %,.0f in %.1f s; per %s on the primary: %s; on the replica: %s",
@@ -90,7 +99,7 @@ record Resyncs(
             round.forEach((what, result) -> testbed.print(primary.product(), "round of " + what, "%s", result));
             return round;
         });
-        for (String what : List.of(FULL, PARTIAL, BACKLOG, LAGGING)) {
+        for (String what : List.of(FULL, FILES, PARTIAL, BACKLOG, LAGGING)) {
             primaries.print(
                     what, results.stream().map(ofNode -> only(what, ofNode)).toList());
         }
@@ -103,9 +112,12 @@ record Resyncs(
     }
 
     private Map<String, Rate> round(Node primary, MissedUpdates updates) throws IOException, InterruptedException {
+        Map<String, Rate> results = new LinkedHashMap<>();
+        if (copiesFiles && primary.product().name().equals("cairn")) {
+            results.put(FILES, files(primary));
+        }
         try (Node replica = testbed.startEmpty(primary.product(), testbed.megabytes(), disk)) {
-            Map<String, Rate> results = new LinkedHashMap<>();
-            results.put(FULL, full(primary, replica));
+            results.put(FULL, full(FULL, primary, replica));
             long fullResyncs = statistic(primary, "sync_full");
             if (sizes.missedWrites() > 0 && canMeasure(PARTIAL, primary, results)) {
                 results.put(PARTIAL, partial(primary, replica, updates));
@@ -132,7 +144,18 @@ record Resyncs(
         return isInSync;
     }
 
-    private Result full(Node primary, Node replica) throws IOException, InterruptedException {
+    private Result files(Node primary) throws IOException, InterruptedException {
+        Product product = primary.product().with("--repl-full-sync-format", "files");
+        try (Node replica = testbed.startEmpty(product, testbed.megabytes(), disk)) {
+            Result result = full(FILES, primary, replica);
+            if (Files.readString(replica.server().log()).contains("instead of files")) {
+                throw new IOException("the new replica got RDB data instead of files");
+            }
+            return result;
+        }
+    }
+
+    private Result full(String what, Node primary, Node replica) throws IOException, InterruptedException {
         long fullResyncs = statistic(primary, "sync_full");
         Usage ofPrimary = primary.usage();
         Usage ofReplica = replica.usage();
@@ -140,7 +163,7 @@ record Resyncs(
         new ReplicationPair(primary.server(), replica.server()).attach();
         boolean isDone = await(replica, written(primary), started);
         Result result = new Result(
-                FULL,
+                what,
                 !isDone,
                 secondsSince(started),
                 data.keys().count() * (isDone ? 1 : progress(primary, replica)),

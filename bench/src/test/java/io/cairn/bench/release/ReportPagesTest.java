@@ -34,12 +34,17 @@ class ReportPagesTest {
     @Test
     void showsMissingAndAbandonedMeasurements() {
         Map<String, Spread> figures = Map.of(
-                "9 streams / full resync / cairn / abandoned after seconds", Spread.of(150.04),
-                "9 streams / full resync / kvrocks / seconds", Spread.of(0.126, 9.996, 1234));
+                "9 streams / full resync / cairn / abandoned after seconds",
+                Spread.of(150.04),
+                "9 streams / full resync of files / cairn / seconds",
+                Spread.of(4.25),
+                "9 streams / full resync / kvrocks / seconds",
+                Spread.of(0.126, 9.996, 1234));
         ReportContent content = new ReportContent(new ReportData(Map.of("streams", result("1", null, figures))));
         String table = content.sections().get("resyncs");
         assertTrue(
-                table.contains("| streams | over 150 | 10.0 (0.13 to 1,230) | not measured | not measured |"), table);
+                table.contains("| streams | 4.25 | over 150 | 10.0 (0.13 to 1,230) | not measured | not measured |"),
+                table);
         assertFalse((content.applicationsChart() + content.memoryChart()).contains("NaN"));
     }
 

@@ -443,6 +443,28 @@ public final class Staging implements Closeable {
         complete(state().offset(), streamDb);
     }
 
+    /**
+     * Like {@link #complete(long, int)}, for the verified files of a primary's checkpoint in {@link #rowsDirectory}.
+     *
+     * @throws IOException if they are not the data at the given position
+     */
+    public void completeFiles(String id, long offset, int streamDb) throws IOException {
+        AppliedState stored = storedState();
+        if (stored == null
+                || !stored.identity().id().equals(id)
+                || stored.offset() != offset
+                || stored.streamDb() != streamDb
+                || stored.hasSlots() != options.slots()) {
+            throw new IOException(
+                    "the received files do not hold the announced data of id " + id + " at offset " + offset);
+        }
+        stored.restored(WalIdentity.of(id)); // this node has no WAL under the primary's former IDs
+        state = stored;
+        createWal();
+        LocalFiles.sync(directory());
+        phase = Phase.COMPLETE;
+    }
+
     private void createWal() throws IOException {
         AppliedState at = state();
         LocalFiles.deleteRecursively(data.wal(name)); // an earlier attempt may have created it

@@ -50,6 +50,12 @@ public final class Capabilities {
     public static final String VERSION_ORDER = "version-order";
 
     /**
+     * The prefix of a capability with the replica's {@link io.cairn.engine.directory.StoreProfile}. The replica prefers
+     * chunks with the files of the checkpoint. It counts only together with {@link #VERSION_ORDER}.
+     */
+    public static final String SNAPSHOT_FILES = "snapshot-files:";
+
+    /**
      * The replica accepts the message {@link #PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
      * while it acknowledges the primary.
      */

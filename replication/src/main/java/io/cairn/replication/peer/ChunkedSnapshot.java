@@ -4,30 +4,41 @@ import java.io.IOException;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The line with which a primary announces a snapshot in chunks, in place of the snapshot's length.
  *
  * <pre>
- *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason [ ' versions' ]
+ *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason [ ' versions' [ ' ' obstacle ] | ' files' ]
  * </pre>
  *
  * <p><i>Immutable.</i>
  *
  * @param token identifies the transfer; it stays the same when the transfer is resumed
  * @param streamDb the database that the stream has selected at the snapshot's offset, or -1 for none
- * @param rows the estimated number of rows, by which progress is measured
+ * @param rows the estimated number of rows, or the exact size of the files, by which progress is measured
  * @param hasSlots whether the keys are ordered by slot instead of by database
  * @param reason {@link #RESUMED}, or the reason code for starting at the beginning
  * @param content what the chunks contain
+ * @param obstacle why the replica does not get the files that it has requested, or null
  */
-public record ChunkedSnapshot(String token, int streamDb, long rows, boolean hasSlots, String reason, Content content) {
+public record ChunkedSnapshot(
+        String token,
+        int streamDb,
+        long rows,
+        boolean hasSlots,
+        String reason,
+        Content content,
+        @Nullable String obstacle) {
     /** What chunks contain. */
     public enum Content {
         /** RDB data in key order. The line does not name it, so that all releases can parse it. */
         KEYS,
         /** RDB data that may end in version order; see {@link Capabilities#VERSION_ORDER}. */
-        VERSIONS
+        VERSIONS,
+        /** The files of the checkpoint; see {@link Capabilities#SNAPSHOT_FILES}. */
+        FILES
     }
 
     /** The start of the line. */
@@ -36,8 +47,9 @@ public record ChunkedSnapshot(String token, int streamDb, long rows, boolean has
     /** The reason code of a transfer that continues at the position which the replica requested. */
     public static final String RESUMED = "resumed";
 
-    private static final Pattern LINE = Pattern.compile(Pattern.quote(PREFIX)
-            + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})" + "(?: (versions))?");
+    private static final Pattern LINE = Pattern.compile(
+            Pattern.quote(PREFIX) + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})"
+                    + "(?: (versions|files)(?: ([a-z_-]{1,64}))?)?");
 
     /** Parses the line, without its terminator. */
     public static ChunkedSnapshot parse(String line) throws IOException {
@@ -53,12 +65,19 @@ public record ChunkedSnapshot(String token, int streamDb, long rows, boolean has
                 parts.group(5),
                 parts.group(6) == null
                         ? Content.KEYS
-                        : Content.valueOf(parts.group(6).toUpperCase(Locale.ROOT)));
+                        : Content.valueOf(parts.group(6).toUpperCase(Locale.ROOT)),
+                parts.group(7));
+    }
+
+    /** Whether the chunks contain files instead of RDB data. */
+    public boolean hasFiles() {
+        return content == Content.FILES;
     }
 
     /** Returns the line without its terminator. */
     public String encode() {
         return PREFIX + token + " " + streamDb + " " + rows + (hasSlots ? " slots " : " databases ") + reason
-                + (content == Content.KEYS ? "" : " " + content.name().toLowerCase(Locale.ROOT));
+                + (content == Content.KEYS ? "" : " " + content.name().toLowerCase(Locale.ROOT))
+                + (obstacle == null ? "" : " " + obstacle);
     }
 }

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param fullSyncRetentionMillis repl-full-sync-retention-seconds: how long an interrupted full resync can be resumed
  * @param skipUnsupportedKeys skip-unsupported-keys: leave out the arrays and module values of a snapshot
  * @param linkTimeoutMillis the silence after which a connection is closed while a prompt answer is due
+ * @param requestsFiles repl-full-sync-format: whether this node asks its primary for files instead of RDB data
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -39,7 +40,8 @@ public record ReplicationSettings(
         long fullSyncBytesPerSecond,
         long fullSyncRetentionMillis,
         boolean skipUnsupportedKeys,
-        long linkTimeoutMillis) {
+        long linkTimeoutMillis,
+        boolean requestsFiles) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(
@@ -57,6 +59,7 @@ public record ReplicationSettings(
                 0,
                 1_800_000,
                 false,
-                60_000);
+                60_000,
+                false);
     }
 }

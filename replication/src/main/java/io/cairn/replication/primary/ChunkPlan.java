@@ -1,22 +1,50 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.SortQuota;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ChunkedSnapshot;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What the chunks of one transfer contain. Positions depend on it, so it stays the same when the transfer is resumed.
  *
  * @param sort the quota for version order, or null
+ * @param profile the profile that both nodes had when files were chosen, or null
+ * @param obstacle why the replica does not get the files that it has requested, or null
  */
-record ChunkPlan(ChunkedSnapshot.Content content, @Nullable SortQuota sort) {
+record ChunkPlan(
+        ChunkedSnapshot.Content content,
+        @Nullable SortQuota sort,
+        @Nullable String profile,
+        @Nullable String obstacle) {
     /** Chooses the fastest content that a replica accepts. */
-    static ChunkPlan choose(Engine engine, ReplicaHello hello) {
-        return acceptsVersions(hello)
-                ? new ChunkPlan(ChunkedSnapshot.Content.VERSIONS, engine.sortQuota(false))
-                : new ChunkPlan(ChunkedSnapshot.Content.KEYS, null);
+    static ChunkPlan choose(Engine engine, Checkpoint checkpoint, ReplicaHello hello) {
+        if (!acceptsVersions(hello)) {
+            return new ChunkPlan(ChunkedSnapshot.Content.KEYS, null, null, null);
+        }
+        String profile = hello.storeProfile();
+        String obstacle = profile == null ? null : obstacleToFiles(engine, checkpoint, profile);
+        return profile != null && obstacle == null
+                ? new ChunkPlan(ChunkedSnapshot.Content.FILES, null, profile, null)
+                : new ChunkPlan(ChunkedSnapshot.Content.VERSIONS, engine.sortQuota(false), null, obstacle);
+    }
+
+    private static @Nullable String obstacleToFiles(Engine engine, Checkpoint checkpoint, String profile) {
+        String difference = engine.profile().difference(profile);
+        if (difference != null) {
+            return "different_" + difference;
+        }
+        if (engine.options().memory()) {
+            return "engine_memory";
+        }
+        if (!engine.keyspace().corruption().files().isEmpty()) {
+            return "corrupt_primary";
+        }
+        // RDB data omits these keys, which the primary has yet to delete.
+        return checkpoint.state().imports().lost().isEmpty() ? null : "lost_slots";
     }
 
     private static boolean acceptsVersions(ReplicaHello hello) {
@@ -28,6 +56,7 @@ record ChunkPlan(ChunkedSnapshot.Content content, @Nullable SortQuota sort) {
         return switch (content) {
             case KEYS -> true;
             case VERSIONS -> acceptsVersions(hello);
+            case FILES -> Objects.equals(profile, hello.storeProfile());
         };
     }
 

@@ -30,7 +30,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -451,13 +450,13 @@ public final class ReplicaFeeds {
         try {
             lease = resumed != null ? resumed : acquire(feed, isPsync);
             if (resumed == null && lease.token() != null) {
-                lease.plan(ChunkPlan.choose(engine, feed.hello()));
+                lease.plan(ChunkPlan.choose(engine, lease.checkpoint(), feed.hello()));
             }
             long offset = lease.checkpoint().state().offset();
             output = new SnapshotOutput(
                     feed.peer(), settings.get().timeoutMillis(), throttle, clock, () -> engine.offset() - offset);
-            SnapshotSender sender =
-                    new SnapshotSender(feed.name(), feed.hello(), lease.checkpoint(), start, output, clock);
+            SnapshotSender sender = new SnapshotSender(
+                    feed.name(), feed.hello(), lease.checkpoint(), lease.plan(), start, output, clock);
             sender.exportIndexes(engine.context().exportsIndexes());
             send(feed, lease, sender, isPsync, reason);
         } catch (IOException | RuntimeException | Error e) {
@@ -499,7 +498,7 @@ public final class ReplicaFeeds {
         });
         long startedMillis = clock.monotonicMillis();
         if (token != null) {
-            sender.sendChunks(token, Objects.requireNonNull(lease.plan()), reason, encoders);
+            sender.sendChunks(token, reason, encoders);
         } else if (withMark) {
             sender.sendUntilMark(engine.options().newId().get(), header(sender), engine.sortQuota(false));
         } else {

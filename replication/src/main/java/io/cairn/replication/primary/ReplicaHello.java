@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param contents what the snapshot should contain
  * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#NACKED_ENTRIES}, capa {@link Capabilities#FIELD_EXPIRY}, capa
  *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
- * @param capabilities those of its capabilities that are simple flags, {@link Capabilities#TYPES}, and
+ * @param capabilities those of its capabilities that are simple flags, {@link Capabilities#TYPES}, {@link Capabilities#SNAPSHOT_FILES}, and
  *     {@link Capabilities#JSON_DIALECTS} with the history that it was told
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
@@ -140,6 +140,16 @@ public record ReplicaHello(
         return chunks != null && dialect != RdbDialect.REDIS_8_6;
     }
 
+    /** The profile with which it has requested {@link Capabilities#SNAPSHOT_FILES}, or null. */
+    @Nullable
+    String storeProfile() {
+        return capabilities.stream()
+                .filter(name -> name.startsWith(Capabilities.SNAPSHOT_FILES))
+                .map(name -> name.substring(Capabilities.SNAPSHOT_FILES.length()))
+                .findAny()
+                .orElse(null);
+    }
+
     /** Whether it is a candidate that needs the end of this node's WAL. */
     public boolean isFetching() {
         return quorumHello != null && quorumHello.role() == QuorumHello.Role.FETCHING;
@@ -169,6 +179,7 @@ public record ReplicaHello(
         Set<String> announced = new HashSet<>(capabilities);
         if (FLAGS.contains(known)
                 || (known.matches(Capabilities.MESSAGE + "[a-z-]{1,32}") && announced.size() < MAX_CAPABILITIES)
+                || (known.startsWith(Capabilities.SNAPSHOT_FILES) && storeProfile() == null)
                 || known.matches(Capabilities.TYPES + "[0-9]{1,2}")
                 || known.startsWith(Capabilities.JSON_DIALECTS)) {
             announced.add(known);

@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.SortQuota;
+import io.cairn.engine.directory.StoreFiles;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.ChunkedSnapshot;
@@ -10,6 +11,7 @@ import io.cairn.snapshot.CheckpointKeys;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
+import io.cairn.snapshot.chunk.FileChunkSource;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
@@ -23,13 +25,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends a checkpoint to a replica as RDB data.
+ * Sends a checkpoint to a replica as RDB data, or as chunks of its files.
  *
  * <pre>
  *   between Cairn nodes: {@link ChunkedSnapshot} CRLF  {@link Chunk}*
@@ -52,6 +55,7 @@ final class SnapshotSender {
     private final ReplicaHello.Contents contents;
     private final boolean isToCairn;
     private final SnapshotOutput output;
+    private final @Nullable ChunkPlan plan;
     private final ChunkPosition start;
     private final long rows;
     private final SyncProgress progress;
@@ -62,14 +66,19 @@ final class SnapshotSender {
     private long writtenMillis; // of the last bytes of a plain RDB stream
     private boolean exportsIndexes;
 
-    /** @param start the position from which chunks are sent */
+    /**
+     * @param plan the content of chunks, or null for a plain RDB stream
+     * @param start the position from which chunks are sent
+     */
     SnapshotSender(
             String replica,
             ReplicaHello hello,
             Checkpoint checkpoint,
+            @Nullable ChunkPlan plan,
             ChunkPosition start,
             SnapshotOutput output,
-            Clock clock) {
+            Clock clock)
+            throws IOException {
         this.replica = replica;
         this.checkpoint = checkpoint;
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
@@ -80,8 +89,19 @@ final class SnapshotSender {
         this.keys = new CheckpointKeys(checkpoint, true);
         this.clock = clock;
         this.writtenMillis = clock.monotonicMillis();
-        this.rows = checkpoint.estimatedRows();
+        this.plan = plan;
+        this.rows = plan != null && plan.content() == ChunkedSnapshot.Content.FILES
+                ? fileBytes(checkpoint)
+                : checkpoint.estimatedRows();
         this.progress = new SyncProgress(start.rows(), rows, clock);
+    }
+
+    private static long fileBytes(Checkpoint checkpoint) throws IOException {
+        long bytes = 0;
+        for (Path file : StoreFiles.of(checkpoint)) {
+            bytes += Files.size(file);
+        }
+        return bytes;
     }
 
     /** Sets whether a server other than Cairn receives the definitions of search indexes. */
@@ -112,22 +132,36 @@ final class SnapshotSender {
         }
     }
 
-    /** Sends chunks, which are encoded on all processors but one. */
-    void sendChunks(String token, ChunkPlan plan, Resync.Reason reason, Executor threads) throws IOException {
+    /** Sends chunks. RDB data is encoded on all processors but one. */
+    void sendChunks(String token, Resync.Reason reason, Executor threads) throws IOException {
+        ChunkPlan chosen = Objects.requireNonNull(plan);
         AppliedState state = checkpoint.state();
-        String line = new ChunkedSnapshot(
-                        token, state.streamDb(), rows, state.hasSlots(), reason.code(), plan.content())
-                .encode();
-        output.send(text(line + "\r\n"), !start.isEnd());
-        int encoders = Math.max(1, Math.min(ENCODERS_MAX, Runtime.getRuntime().availableProcessors() - 1));
-        try (ChunkSource source = ChunkSource.start(checkpoint, start, plan.sort(), threads, encoders)) {
-            chunks = source;
-            for (ChunkPosition position = start; !position.isEnd(); ) {
-                Chunk chunk = source.next();
-                position = chunk.end(position);
-                output.send(chunk.bytes(), !position.isEnd());
-                advance(position.rows());
+        ChunkedSnapshot line = new ChunkedSnapshot(
+                token, state.streamDb(), rows, state.hasSlots(), reason.code(), chosen.content(), chosen.obstacle());
+        output.send(text(line.encode() + "\r\n"), !start.isEnd());
+        if (chosen.content() == ChunkedSnapshot.Content.FILES) {
+            try (FileChunkSource source = new FileChunkSource(StoreFiles.of(checkpoint), start)) {
+                sendAll(source::next);
             }
+            return;
+        }
+        int encoders = Math.max(1, Math.min(ENCODERS_MAX, Runtime.getRuntime().availableProcessors() - 1));
+        try (ChunkSource source = ChunkSource.start(checkpoint, start, chosen.sort(), threads, encoders)) {
+            chunks = source;
+            sendAll(source::next);
+        }
+    }
+
+    private interface Chunks {
+        Chunk next() throws IOException;
+    }
+
+    private void sendAll(Chunks source) throws IOException {
+        for (ChunkPosition position = start; !position.isEnd(); ) {
+            Chunk chunk = source.next();
+            position = chunk.end(position);
+            output.send(chunk.bytes(), !position.isEnd());
+            advance(position.rows());
         }
     }
 

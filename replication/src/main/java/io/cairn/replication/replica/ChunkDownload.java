@@ -14,7 +14,6 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A snapshot that arrives in chunks, over any number of connections. Verified chunks are appended to a
- * {@link ChunkSpool}, from which a {@link SegmentLoader} loads them, also while there is no connection.
+ * {@link ChunkTarget}, which loads them, also while there is no connection.
  *
  * <p>The result is installed only while the download is {@linkplain #attach attached}, that is, after a handshake in
  * which the primary has confirmed the transfer. The failover protocol therefore treats a resumed full resync exactly
@@ -38,8 +37,7 @@ final class ChunkDownload implements Download {
     private final SnapshotSpace space;
     private final Staging staging;
     private final ResyncNote note;
-    private final SegmentLoader loader;
-    private final ChunkSpool spool;
+    private final ChunkTarget target;
     private final AtomicLong readBytes = new AtomicLong();
     private volatile SyncProgress progress;
     private ChunkParser parser;
@@ -47,6 +45,7 @@ final class ChunkDownload implements Download {
     private boolean isPaused;
     private boolean isLoaded;
     private boolean isOver;
+    private boolean hasFailed;
 
     private ChunkDownload(
             LinkContext context,
@@ -55,13 +54,13 @@ final class ChunkDownload implements Download {
             ResyncNote note,
             int segment,
             ChunkPosition start) {
-        Path directory = staging.directory().resolve("chunks");
         this.context = context;
         this.space = space;
         this.staging = staging;
         this.note = note;
-        this.loader = new SegmentLoader(context, staging, note, directory, segment, new Outcome());
-        this.spool = new ChunkSpool(directory, staging.partBytes(), segment, start, loader::load);
+        this.target = note.snapshot().hasFiles()
+                ? new FileLoader(context, staging, note, start, new Outcome())
+                : new SegmentLoader(context, staging, note, segment, start, new Outcome());
         this.parser = new ChunkParser(start);
         this.progress = new SyncProgress(0, -1, context.clock());
     }
@@ -70,14 +69,16 @@ final class ChunkDownload implements Download {
     static ChunkDownload begin(LinkContext context, SnapshotSpace space, SnapshotPoint point, ChunkedSnapshot snapshot)
             throws IOException {
         EngineOptions options = context.engine().options();
-        Staging staging = context.engine().stage(point.id(), 0);
+        Staging staging = snapshot.hasFiles()
+                ? context.engine().stageFiles()
+                : context.engine().stage(point.id(), 0);
         ResyncNote note = new ResyncNote(point, snapshot, ResyncNote.layoutOf(options));
         ChunkDownload download = new ChunkDownload(context, space, staging, note, 0, ChunkPosition.START);
         try {
             if (!options.memory()) {
                 note.record(staging, ResyncNote.progress(0, ChunkPosition.START));
             }
-            download.spool.recover();
+            download.target.recover();
             return download;
         } catch (IOException | RuntimeException e) {
             download.discard();
@@ -92,6 +93,16 @@ final class ChunkDownload implements Download {
         if (options.memory() || !note.layout().equals(ResyncNote.layoutOf(options))) {
             throw new IOException("the engine, the number of databases or the cluster mode has changed");
         }
+        if (note.snapshot().hasFiles()) {
+            return new ChunkDownload(
+                            context,
+                            space,
+                            staging,
+                            note,
+                            0,
+                            ResyncNote.position(staging.note().progress(), 0))
+                    .recovered();
+        }
         AppliedState stored = staging.storedState();
         long segments = stored == null ? 0 : stored.offset();
         ChunkPosition start = ResyncNote.position(staging.note().progress(), segments);
@@ -102,18 +113,17 @@ final class ChunkDownload implements Download {
         } else {
             staging.beginKeys(note.point().id(), 0);
         }
-        ChunkDownload download =
-                new ChunkDownload(context, space, staging, note, start.isEnd() ? 0 : (int) segments, start);
+        return new ChunkDownload(context, space, staging, note, start.isEnd() ? 0 : (int) segments, start).recovered();
+    }
+
+    private ChunkDownload recovered() throws IOException {
         try {
-            download.spool.recover();
+            target.recover();
+            return this;
         } catch (IOException | RuntimeException e) {
-            download.discard();
+            discard();
             throw e;
         }
-        if (start.isEnd()) {
-            download.loader.completeOnly();
-        }
-        return download;
     }
 
     SnapshotPoint point() {
@@ -130,7 +140,7 @@ final class ChunkDownload implements Download {
 
     /** The position from which the primary must continue. */
     ChunkPosition position() {
-        return spool.position();
+        return target.position();
     }
 
     /** The disk space that has been used so far. */
@@ -149,6 +159,11 @@ final class ChunkDownload implements Download {
     /** Whether the download has been handed over for installation, suspended or discarded. */
     boolean isOver() {
         return isOver;
+    }
+
+    /** Whether the snapshot could not be loaded, for another reason than a lack of space. */
+    boolean hasFailed() {
+        return hasFailed;
     }
 
     /** Starts receiving from a connection on which the primary continues at {@link #position}. */
@@ -198,7 +213,7 @@ final class ChunkDownload implements Download {
         }
         for (Chunk chunk = parser.next(bytes); chunk != null; chunk = parser.next(bytes)) {
             try {
-                spool.append(chunk, parser.position());
+                target.append(chunk, parser.position());
             } catch (IOException e) {
                 fail(e);
                 return;
@@ -216,7 +231,7 @@ final class ChunkDownload implements Download {
     }
 
     private void pauseIfBehind() {
-        boolean pauses = loader.isBehind() && !isComplete();
+        boolean pauses = target.isBehind() && !isComplete();
         if (events != null && pauses != isPaused) {
             isPaused = pauses;
             events.reading(!pauses);
@@ -234,6 +249,7 @@ final class ChunkDownload implements Download {
 
     private void fail(Exception cause) {
         Events attached = events;
+        hasFailed = !SystemError.NO_SPACE.isReportedBy(cause) && !(cause instanceof StoreFullException);
         discard();
         if (attached == null) {
             LOG.error("snapshot rejected, keeping the old data reason=\"{}\"", cause.getMessage(), cause);
@@ -275,9 +291,8 @@ final class ChunkDownload implements Download {
         }
         isOver = true;
         events = null;
-        loader.stop();
         try {
-            spool.close();
+            target.close();
         } catch (IOException e) {
             LOG.warn("cannot close the file of received chunks", e);
         }
@@ -293,7 +308,7 @@ final class ChunkDownload implements Download {
     }
 
     /** Forwards events from the snapshot threads to the link thread. */
-    private final class Outcome implements SegmentLoader.Outcome {
+    private final class Outcome implements ChunkTarget.Outcome {
         @Override
         public void committed() {
             onLink(ChunkDownload.this::pauseIfBehind);

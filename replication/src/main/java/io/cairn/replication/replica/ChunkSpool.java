@@ -73,9 +73,6 @@ final class ChunkSpool implements Closeable {
 
     /** Takes over the valid chunks that an earlier process left, and deletes the rest. */
     void recover() throws IOException {
-        if (position.isEnd()) {
-            return;
-        }
         Files.createDirectories(directory);
         int first = number;
         List<Segment> complete = new ArrayList<>();

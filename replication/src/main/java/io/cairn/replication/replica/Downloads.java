@@ -4,6 +4,9 @@ import io.cairn.engine.directory.Staging;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ChunkedSnapshot;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,6 +24,8 @@ final class Downloads {
     private final LinkStatistics statistics;
     private @Nullable ChunkDownload chunks;
     private boolean hasReopened;
+    private boolean hasRequestedFiles; // in the last handshake
+    private boolean haveFilesFailed; // since the link was last up
 
     Downloads(LinkContext context, SnapshotSpace space, LinkStatistics statistics) {
         this.context = context;
@@ -52,15 +57,47 @@ final class Downloads {
         return download == null || download.isOver() ? null : download;
     }
 
-    /** The capability to announce, or null if this node writes nothing to disk and so cannot spool chunks. */
-    @Nullable
-    String capability() {
-        ChunkDownload download = resumable();
-        if (download != null) {
-            return Capabilities.SNAPSHOT_CHUNKS + ":" + download.token() + ":"
-                    + download.position().encode();
+    /** The capabilities for a new handshake. A node that writes nothing to disk cannot take chunks, and has none. */
+    List<String> capabilities() {
+        if (!context.hasWal()) {
+            return List.of();
         }
-        return context.hasWal() ? Capabilities.SNAPSHOT_CHUNKS : null;
+        if (chunks != null && chunks.hasFailed()) {
+            rejected();
+        }
+        ChunkDownload download = resumable();
+        String position = download == null
+                ? ""
+                : ":" + download.token() + ":" + download.position().encode();
+        List<String> all =
+                new ArrayList<>(List.of(Capabilities.SNAPSHOT_CHUNKS + position, Capabilities.VERSION_ORDER));
+        hasRequestedFiles = context.settings().get().requestsFiles() && !haveFilesFailed;
+        if (hasRequestedFiles) {
+            all.add(Capabilities.SNAPSHOT_FILES + context.engine().profile().encode());
+        }
+        return all;
+    }
+
+    /**
+     * Records that the last snapshot was unusable. The same files would probably fail again, whereas a primary that
+     * encodes RDB data notices its own corruption, or does not need the corrupt blocks.
+     */
+    void rejected() {
+        haveFilesFailed |= chunks != null && chunks.content() == ChunkedSnapshot.Content.FILES;
+    }
+
+    /** Forgets earlier snapshots, because the link is up. */
+    void online() {
+        haveFilesFailed = false;
+        discard();
+    }
+
+    private void logFallback(String reason) {
+        if (context.settings().get().requestsFiles()) {
+            LOG.warn(
+                    "full resync uses RDB data instead of files reason={}",
+                    haveFilesFailed ? "files_rejected" : reason);
+        }
     }
 
     /** Whether part of the snapshot at this replication ID and offset has been received. */
@@ -74,15 +111,26 @@ final class Downloads {
         if (!line.startsWith(ChunkedSnapshot.PREFIX)) {
             if (line.startsWith("$")) {
                 startOver("no_chunks");
+                logFallback("no_chunks");
             }
             SnapshotDownload plain = new SnapshotDownload(context, point, space, events);
             plain.announced(line);
             return plain;
         }
         ChunkedSnapshot snapshot = ChunkedSnapshot.parse(line);
+        if (snapshot.hasFiles()
+                && (!hasRequestedFiles || context.engine().options().memory())) {
+            throw new IOException("primary sends files that this node cannot accept");
+        }
         ChunkDownload download = resumable();
         if (!snapshot.reason().equals(ChunkedSnapshot.RESUMED)) {
             startOver(snapshot.reason());
+            if (snapshot.hasFiles()) {
+                space.require(snapshot.rows());
+                LOG.info("full resync copies the primary's files bytes={}", snapshot.rows());
+            } else {
+                logFallback(Objects.requireNonNullElse(snapshot.obstacle(), "different_release"));
+            }
             download = ChunkDownload.begin(context, space, point, snapshot);
             chunks = download;
             download.attach(events);

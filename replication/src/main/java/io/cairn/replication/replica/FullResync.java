@@ -9,6 +9,7 @@ import io.cairn.snapshot.rdb.CorruptRdbException;
 import io.cairn.snapshot.rdb.RdbException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -98,10 +99,9 @@ final class FullResync {
         downloads.reopen();
     }
 
-    /** The capability with which a handshake asks for chunks, or null if this node cannot take them. */
-    @Nullable
-    String capability() {
-        return downloads.capability();
+    /** The capabilities with which a handshake asks for chunks. */
+    List<String> capabilities() {
+        return downloads.capabilities();
     }
 
     boolean wantsSecondConnection() {
@@ -115,6 +115,7 @@ final class FullResync {
     }
 
     void online() {
+        downloads.online();
         rejection = null;
     }
 
@@ -252,6 +253,7 @@ final class FullResync {
     }
 
     private void rejected(Throwable cause) {
+        downloads.rejected();
         rejection = String.valueOf(cause.getMessage()).replaceAll("\\p{Cntrl}", " ");
         link.backoff.snapshotRejected(cause instanceof RdbException && !(cause instanceof CorruptRdbException));
     }

@@ -60,7 +60,7 @@ final class Handshake {
     private final WalIdentity own;
     private final long position;
     private final QuorumHello hello;
-    private final @Nullable String chunks;
+    private final List<String> chunks;
     private final List<String> ids;
     private final Queue<Step> awaited = new ArrayDeque<>();
     private boolean hasClaimedReserve;
@@ -80,7 +80,7 @@ final class Handshake {
      * @param own this node's replication ids
      * @param position the end of this node's WAL
      * @param hello this node's hello in the failover protocol
-     * @param chunks the capability {@link Capabilities#SNAPSHOT_CHUNKS} to announce, or null
+     * @param chunks the capabilities that concern {@link Capabilities#SNAPSHOT_CHUNKS}
      * @param acceptsMessages whether this node can separate messages from the stream, which takes a WAL
      */
     Handshake(
@@ -88,7 +88,7 @@ final class Handshake {
             WalIdentity own,
             long position,
             QuorumHello hello,
-            @Nullable String chunks,
+            List<String> chunks,
             boolean acceptsMessages) {
         this.acceptsMessages = acceptsMessages;
         this.chunks = chunks;
@@ -290,8 +290,10 @@ final class Handshake {
             // A replica without a node id is never asked to take over.
             replconf(messages, "set-cluster-node-id", nodeId);
         }
-        if (chunks != null) {
-            replconf(messages, "capa", chunks, "capa", Capabilities.VERSION_ORDER);
+        if (!chunks.isEmpty()) {
+            replconf(
+                    messages,
+                    chunks.stream().flatMap(each -> Stream.of("capa", each)).toArray(String[]::new));
         }
         // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);

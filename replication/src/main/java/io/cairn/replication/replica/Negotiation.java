@@ -63,7 +63,7 @@ final class Negotiation {
                 engine.identity(),
                 engine.offset(),
                 link.quorum.hello(),
-                fullResync.capability(),
+                fullResync.capabilities(),
                 context.hasWal());
         if (fullResync.wantsSecondConnection() && !takeOver.isPending()) {
             begun.offerSecondConnection();

@@ -3,11 +3,11 @@ package io.cairn.replication.replica;
 import io.cairn.engine.directory.Staging;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.heap.HeapLimit;
-import io.cairn.platform.threads.Threads;
+import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
+import io.cairn.snapshot.chunk.ChunkPosition;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,31 +17,24 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.openjdk.jcstress.annotations.Outcome;
 
 /**
- * Loads the segments of a {@link ChunkSpool} into a new generation. Segments are decoded in parallel and committed in
+ * Appends RDB data to a {@link ChunkSpool}, and loads its segments. Segments are decoded in parallel and committed in
  * order. No thread waits for the network or for a segment that is not being decoded.
  *
- * <p><i>Thread-safe.</i>
+ * <p><i>Confined to the link thread</i>, except for its private methods.
  */
-final class SegmentLoader {
-    /** Callbacks, which run on a snapshot thread. */
-    interface Outcome {
-        /** The {@link #isBehind backlog} has shrunk. */
-        void committed();
-
-        /** The generation is ready to be installed. */
-        void complete();
-
-        void failed(Exception cause);
-    }
+final class SegmentLoader implements ChunkTarget {
 
     private record Decoded(ChunkSpool.Segment segment, Staging.Part part) {}
 
     private final LinkContext context;
     private final Staging staging;
     private final ResyncNote note;
-    private final Path spool;
+    private final Path directory;
+    private final ChunkSpool spool;
+    private final StagingTasks tasks;
     private final Outcome outcome;
     private final int threadsMax;
     private final LargeElements largeElements;
@@ -54,16 +47,20 @@ final class SegmentLoader {
     private final Deque<ChunkSpool.Segment> waiting = new ArrayDeque<>(); // guarded by this, like the counters
     private int uncommitted;
     private int decoders; // submitted to the executor
-    private int running;
-    private volatile boolean isStopped;
 
-    /** @param spool the directory of the segments, which is deleted at the end */
     SegmentLoader(
-            LinkContext context, Staging staging, ResyncNote note, Path spool, int firstSegment, Outcome outcome) {
+            LinkContext context,
+            Staging staging,
+            ResyncNote note,
+            int firstSegment,
+            ChunkPosition start,
+            Outcome outcome) {
         this.context = context;
         this.staging = staging;
         this.note = note;
-        this.spool = spool;
+        this.directory = staging.directory().resolve("chunks");
+        this.spool = new ChunkSpool(directory, staging.partBytes(), firstSegment, start, this::load);
+        this.tasks = new StagingTasks(context.snapshots(), staging, outcome::failed);
         this.nextCommit = firstSegment;
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
@@ -71,62 +68,43 @@ final class SegmentLoader {
                 HeapLimit.heapBytes(), context.engine().context().settings().maxHeapBytes(), threadsMax);
     }
 
+    @Override
+    public void recover() throws IOException {
+        if (position().isEnd()) { // an earlier process has committed the last segment
+            tasks.execute(() -> complete(true));
+        } else {
+            spool.recover();
+        }
+    }
+
+    @Override
+    public ChunkPosition position() {
+        return spool.position();
+    }
+
+    @Override
+    public void append(Chunk chunk, ChunkPosition end) throws IOException {
+        spool.append(chunk, end);
+    }
+
     /** Queues the next segment. */
-    synchronized void load(ChunkSpool.Segment segment) {
+    private synchronized void load(ChunkSpool.Segment segment) {
         waiting.add(segment);
         uncommitted++;
         if (decoders < threadsMax) {
             decoders++;
-            execute(this::decodeWaiting);
+            tasks.execute(this::decodeWaiting);
         }
-    }
-
-    /** Completes a generation whose last segment an earlier process has committed. */
-    void completeOnly() {
-        execute(() -> complete(true));
     }
 
     /** Whether a segment is ready for the next free thread, so that receiving more would only use disk space. */
-    synchronized boolean isBehind() {
+    @Override
+    public synchronized boolean isBehind() {
         return uncommitted > threadsMax;
     }
 
-    private interface Work {
-        void run() throws IOException;
-    }
-
-    private void execute(Work work) {
-        context.snapshots().execute(() -> {
-            if (!enter()) {
-                return;
-            }
-            try {
-                work.run();
-            } catch (IOException | RuntimeException e) {
-                outcome.failed(e);
-            } catch (Error e) {
-                outcome.failed(new IOException("cannot load the snapshot: " + e, e));
-            } finally {
-                leave();
-            }
-        });
-    }
-
-    private synchronized boolean enter() {
-        if (isStopped) {
-            return false;
-        }
-        running++;
-        return true;
-    }
-
-    private synchronized void leave() {
-        running--;
-        notifyAll();
-    }
-
     private synchronized ChunkSpool.@Nullable Segment nextWaiting() {
-        ChunkSpool.Segment next = isStopped ? null : waiting.poll();
+        ChunkSpool.Segment next = tasks.isStopped() ? null : waiting.poll();
         decoders -= next == null ? 1 : 0;
         return next;
     }
@@ -148,7 +126,7 @@ final class SegmentLoader {
             ChunkParser parser = new ChunkParser(segment.start());
             ChunkDecoder decoder = new ChunkDecoder(
                     segment.start(), segment.end(), note.snapshot().hasSlots(), () -> {
-                        requireRunning();
+                        tasks.requireRunning();
                         return parser.next(file);
                     });
             try (Staging.Part part = segment.start().isInVersionOrder()
@@ -167,7 +145,7 @@ final class SegmentLoader {
     }
 
     private void commit(ChunkSpool.Segment segment, Staging.Part part) throws IOException {
-        requireRunning();
+        tasks.requireRunning();
         record(ResyncNote.progress(segment.number(), segment.start()) + " "
                 + ResyncNote.progress(segment.number() + 1, segment.end()));
         part.commit();
@@ -186,7 +164,7 @@ final class SegmentLoader {
             staging.requireDistinctKeys();
         }
         record(ResyncNote.LOADED);
-        LocalFiles.deleteRecursively(spool);
+        LocalFiles.deleteRecursively(directory);
         staging.complete(note.point().offset(), note.snapshot().streamDb());
         outcome.complete();
     }
@@ -198,18 +176,9 @@ final class SegmentLoader {
         }
     }
 
-    private void requireRunning() throws IOException {
-        if (isStopped) {
-            throw new InterruptedIOException("loading the snapshot was cancelled");
-        }
-    }
-
-    /** Stops loading, and waits until no thread uses the generation. */
-    void stop() {
-        isStopped = true;
-        staging.cancel();
-        synchronized (this) {
-            Threads.waitWhile(this, () -> running > 0);
-        }
+    @Override
+    public void close() throws IOException {
+        tasks.stop();
+        spool.close();
     }
 }

@@ -47,7 +47,8 @@ class SharedCheckpointsTest {
             0,
             RETENTION_MILLIS,
             false,
-            60_000);
+            60_000,
+            false);
 
     private final SimpleCommands commands = new SimpleCommands();
     private final AtomicLong clock = new AtomicLong(1_000_000);

@@ -14,7 +14,22 @@ class SnapshotThrottleTest {
     private final AtomicLong limit = new AtomicLong();
     private final SnapshotThrottle throttle = new SnapshotThrottle(
             () -> new ReplicationSettings(
-                    1, null, null, null, 1, 1, true, LOG_BYTES_MAX, 16, null, false, limit.get(), 0, false, 60_000),
+                    1,
+                    null,
+                    null,
+                    null,
+                    1,
+                    1,
+                    true,
+                    LOG_BYTES_MAX,
+                    16,
+                    null,
+                    false,
+                    limit.get(),
+                    0,
+                    false,
+                    60_000,
+                    false),
             TestClock.following(clock::get));
 
     private long millisToSend(int writes, int bytes) {

@@ -97,6 +97,7 @@ class ChunkDownloadTest {
     private ReplicaLink link;
     private Connector.Events connection;
     private boolean isReading = true;
+    private boolean requestsFiles;
 
     /** Encodes 4 MB of hashes with rows of their own, which make four or more segments. */
     @BeforeAll
@@ -177,7 +178,23 @@ class ChunkDownloadTest {
                 new CommittableBatch(engine.context(), true),
                 new Network(),
                 onSnapshot::add,
-                () -> ReplicationSettings.defaults(1),
+                () -> new ReplicationSettings(
+                        1,
+                        null,
+                        null,
+                        null,
+                        60_000,
+                        10_000,
+                        true,
+                        16L << 30,
+                        16,
+                        null,
+                        false,
+                        0,
+                        0,
+                        false,
+                        60_000,
+                        requestsFiles),
                 () -> 0,
                 new StreamMessages());
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
@@ -516,6 +533,19 @@ class ChunkDownloadTest {
         List<String> lines =
                 log.list.stream().map(ILoggingEvent::getFormattedMessage).toList();
         assertTrue(lines.stream().anyMatch(line -> line.matches(pattern)), lines::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, not enough disk space", "false, files that this node cannot accept"})
+    void refusesFilesThatDoNotFitOrWereNotRequested(boolean isRequested, String reason) throws IOException {
+        requestsFiles = isRequested;
+        cut();
+        handshake();
+        answer("+FULLRESYNC " + PRIMARY + " 1\r\n$CHUNKS:token 1 " + (1L << 55) + " databases requested files\r\n");
+        assertEquals(LinkState.CONNECT, link.state());
+        assertLogged(".*" + reason + ".*");
+        assertOldData();
+        assertNothingPartial();
     }
 
     @Test

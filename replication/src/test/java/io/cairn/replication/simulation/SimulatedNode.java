@@ -143,7 +143,8 @@ final class SimulatedNode {
                 0,
                 3_000,
                 false,
-                2_000);
+                2_000,
+                false);
         ReplicaFeeds feeds = new ReplicaFeeds(
                 engine, () -> settings, this::startTask, task -> Threads.startDaemon("encoder", task), () -> 0);
         replication = new Replication(

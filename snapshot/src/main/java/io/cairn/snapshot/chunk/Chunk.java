@@ -21,7 +21,7 @@ import net.jpountz.lz4.LZ4Factory;
  * </pre>
  *
  * <p>The RDB data has no header and no trailer. It selects a database again after each chunk that ends between keys,
- * so decoding can start there.
+ * so decoding can start there. {@link FileChunkSource} uses the same frame for the bytes of files.
  *
  * <p><i>Immutable.</i>
  */

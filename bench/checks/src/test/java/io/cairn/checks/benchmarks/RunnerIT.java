@@ -174,9 +174,11 @@ class RunnerIT {
     @Test
     @Tag("full")
     void resynchronizesHashesThatClientsWrote() {
-        String printed = print("applications --servers cairn --memory 0 --kinds hashes --parts partial,zipf --keys 500"
-                + " --missed-writes 200 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
-        for (String row : List.of("initial load", "keys/s, all 500 in", "writes/s, all 200 in", "zipfian mix")) {
+        String printed =
+                print("applications --servers cairn --memory 0 --kinds hashes --parts files,partial,zipf --keys 500"
+                        + " --missed-writes 200 --resync-rounds 1 --rounds 1 --clients 3 --seconds 1 --warmup 0");
+        for (String row : List.of(
+                "initial load", "resync of files", "keys/s, all 500 in", "writes/s, all 200 in", "zipfian mix")) {
             assertTrue(printed.contains(row), printed);
         }
     }

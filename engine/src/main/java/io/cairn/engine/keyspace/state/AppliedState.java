@@ -595,6 +595,11 @@ public final class AppliedState {
         return state;
     }
 
+    /** The highest format of the layout row that this release writes. */
+    public static int newestLayoutFormat() {
+        return layoutFormat(true, true, true, true);
+    }
+
     private static byte layoutFormat(
             boolean hasSlots, boolean hasSplitRows, boolean hasModules, boolean hasPackedBySize) {
         return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT)

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.platform.SystemError;
+import io.cairn.platform.files.FsDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,7 +11,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * Verifies an SST or blob file without opening its store, and without the page cache where the file system allows it.
+ * Verifies a file of RocksDB without opening its store, and without the page cache where the file system allows it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -47,6 +48,20 @@ public final class FileChecksums {
                 throw new CorruptStoreException(String.valueOf(e.getMessage()), e);
             }
             throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Verifies a manifest that nothing appends to. RocksDB itself would take a corrupt last record for a torn write.
+     *
+     * @throws CorruptStoreException if the file is corrupt
+     */
+    public static void verifyManifest(Path file) throws IOException {
+        long bytes = Files.size(file);
+        long intact = ManifestFile.intactEnd(
+                FsDirectory.uncached(file.resolveSibling("")), String.valueOf(file.getFileName()), 0, bytes);
+        if (intact != bytes) {
+            throw new CorruptStoreException("the record at file offset " + intact + " fails its checksum");
         }
     }
 

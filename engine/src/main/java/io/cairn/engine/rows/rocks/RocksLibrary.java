@@ -15,7 +15,7 @@ import org.rocksdb.RocksDB;
  *
  * <p><i>Thread-safe.</i>
  */
-final class RocksLibrary {
+public final class RocksLibrary {
     private static final String DIRECTORY = "ROCKSDB_SHAREDLIB_DIR";
 
     private static boolean isLoaded;
@@ -39,6 +39,12 @@ final class RocksLibrary {
         }
         RocksDB.loadLibrary();
         isLoaded = true;
+    }
+
+    /** Returns the version of RocksDB, which loads the library. */
+    public static String version() {
+        load();
+        return RocksDB.rocksdbVersion().toString();
     }
 
     /** Returns null if RocksDB should create a temporary file. */

@@ -370,6 +370,11 @@ public final class Directives {
             .shared()
             .doc(
                     "Maximum amount of WAL retained for one replica, also during a full resync. A replica that lags further is disconnected.");
+    public static final Directive REPL_FULL_SYNC_FORMAT = REPLICATION
+            .directive(Kind.CHOICE, "repl-full-sync-format", "rdb")
+            .choices("rdb", "files")
+            .doc(
+                    "What this node requests from its primary in a full resync. Copying the data files is several times faster, but needs the same release, engine and storage settings on both nodes; otherwise the node logs the reason and receives RDB data.");
     public static final Directive REPL_FULL_SYNC_RATE = REPLICATION
             .directive(Kind.MEMORY, "repl-full-sync-max-bytes-per-second", "0")
             .shared()

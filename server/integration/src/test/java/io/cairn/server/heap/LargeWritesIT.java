@@ -26,6 +26,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A write that spills is atomic, blocks only its keys, and never reaches a replica that cannot apply it. */
 class LargeWritesIT {
@@ -64,8 +66,9 @@ class LargeWritesIT {
         }
     }
 
-    @Test
-    void otherKeysAndSnapshotsDoNotWaitAndSeeNothingOfIt() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {"rdb", "files"})
+    void otherKeysAndSnapshotsDoNotWaitAndSeeNothingOfIt(String format) throws Exception {
         Node primary = filled(limited());
         CountDownLatch spilled = new CountDownLatch(1);
         CompletableFuture<Void> resumed = new CompletableFuture<>();
@@ -78,7 +81,7 @@ class LargeWritesIT {
         try (RespClient writer = primary.connect()) {
             writer.send(REMOVAL);
             writer.flush();
-            Node replica = testbed.add(Program.IN_PROCESS);
+            Node replica = testbed.add(Program.IN_PROCESS, "--repl-full-sync-format", format);
             try {
                 spilled.await();
                 assertEquals("OK", primary.reply("SET", "other", 1));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.CapturedLog;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
@@ -139,6 +140,28 @@ class JsonDialectIT {
                             "--engine", "memory", "--dir", path.resolve(name).toString());
                     RespClient client = new RespClient(server.port())) {
                 assertAsRedis(client);
+            }
+        }
+    }
+
+    @Test
+    void keepsTheDialectOfRedisAfterAFullResyncOfFiles() throws IOException {
+        try (CapturedLog log = new CapturedLog("io.cairn.replication");
+                ScriptedPrimary primary = new ScriptedPrimary();
+                RunningServer replica = replicaOf(primary.port());
+                RespClient client = new RespClient(replica.port())) {
+            JsonPeers.acceptAsRedis(primary, 80604, ID);
+            JsonPeers.send(primary, "JSON.SET rounded $ [0.123456789] FPHA FP16");
+            sendWrites(primary, "copied");
+            awaitApplied(primary, client);
+            try (RunningServer chained = replicaOf(replica.port(), "--repl-full-sync-format", "files");
+                    RespClient copy = new RespClient(chained.port())) {
+                log.await("copies the primary's files");
+                sendWrites(primary, "redis");
+                awaitApplied(primary, copy);
+                assertAsRedis(copy);
+                assertEquals(documents(copy, "redis"), documents(copy, "copied"));
+                assertTrue(current(chained).matches("cairn 3 .* ReJSON-RL \\d+:redis"), current(chained));
             }
         }
     }

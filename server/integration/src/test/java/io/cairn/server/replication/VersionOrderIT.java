@@ -129,7 +129,7 @@ class VersionOrderIT {
         return link;
     }
 
-    private static Program former() {
+    static Program former() {
         String jar = System.getProperty("cairn.former", "");
         assumeTrue(!jar.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
         return Program.jar(Path.of(jar));

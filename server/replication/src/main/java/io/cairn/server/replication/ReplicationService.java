@@ -215,7 +215,8 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.number(Directives.REPL_FULL_SYNC_RATE),
                 configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000,
                 configuration.isYes(Directives.SKIP_UNSUPPORTED_KEYS),
-                linkTimeoutMillis());
+                linkTimeoutMillis(),
+                configuration.text(Directives.REPL_FULL_SYNC_FORMAT).equals("files"));
     }
 
     private long linkTimeoutMillis() {

@@ -1,0 +1,131 @@
+package io.cairn.replication.replica;
+
+import io.cairn.engine.directory.Staging;
+import io.cairn.engine.directory.StoreFiles;
+import io.cairn.platform.files.LocalFiles;
+import io.cairn.snapshot.chunk.Chunk;
+import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.snapshot.chunk.FileChunkWriter;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jcstress.annotations.Outcome;
+
+/**
+ * Writes the files of a primary's checkpoint into a new generation. One snapshot thread verifies and syncs the complete
+ * files in order, and records the position after them. A restart continues there, so it never relies on a file that has
+ * not been verified.
+ *
+ * <p><i>Confined to the link thread</i>, except for its private methods.
+ */
+final class FileLoader implements ChunkTarget {
+    /** The complete files that may wait, so that their verification still finds them in the page cache. */
+    private static final long MAX_WAITING_BYTES = 96 << 20;
+
+    /** @param file null at the end of the snapshot */
+    private record Received(@Nullable Path file, ChunkPosition end) {}
+
+    private final Staging staging;
+    private final ResyncNote note;
+    private final Outcome outcome;
+    private final FileChunkWriter writer;
+    private final StagingTasks tasks;
+    private final List<Received> waiting = new ArrayList<>(); // guarded by this
+    private boolean isCommitting; // guarded by this
+    private volatile long committedBytes;
+
+    FileLoader(LinkContext context, Staging staging, ResyncNote note, ChunkPosition start, Outcome outcome) {
+        this.staging = staging;
+        this.note = note;
+        this.outcome = outcome;
+        this.writer =
+                new FileChunkWriter(staging.rowsDirectory(), note.snapshot().rows(), start);
+        this.tasks = new StagingTasks(context.snapshots(), staging, outcome::failed);
+        this.committedBytes = start.rows();
+    }
+
+    @Override
+    public void recover() throws IOException {
+        if (position().isEnd()) {
+            tasks.execute(this::complete);
+        } else {
+            writer.recover();
+            LocalFiles.sync(staging.directory());
+        }
+    }
+
+    @Override
+    public ChunkPosition position() {
+        return writer.position();
+    }
+
+    @Override
+    public void append(Chunk chunk, ChunkPosition end) throws IOException {
+        Path file = writer.append(chunk, end);
+        if (end.isBetweenKeys()) {
+            queue(new Received(file, end));
+        }
+    }
+
+    private synchronized void queue(Received received) {
+        waiting.add(received);
+        if (!isCommitting) {
+            isCommitting = true;
+            tasks.execute(this::commitWaiting);
+        }
+    }
+
+    @Override
+    public synchronized boolean isBehind() {
+        return !waiting.isEmpty() && waiting.get(waiting.size() - 1).end().rows() - committedBytes > MAX_WAITING_BYTES;
+    }
+
+    private synchronized List<Received> takeWaiting() {
+        List<Received> all = List.copyOf(waiting);
+        waiting.clear();
+        isCommitting = !all.isEmpty();
+        return all;
+    }
+
+    private void commitWaiting() throws IOException {
+        for (List<Received> group = takeWaiting(); !group.isEmpty(); group = takeWaiting()) {
+            for (Received received : group) {
+                tasks.requireRunning();
+                Path file = received.file();
+                if (file != null) {
+                    StoreFiles.verify(file);
+                    LocalFiles.sync(file);
+                }
+                committedBytes = received.end().rows();
+                outcome.committed();
+            }
+            record(group.get(group.size() - 1).end());
+        }
+    }
+
+    private void record(ChunkPosition end) throws IOException {
+        if (end.isEnd()) {
+            // An installation that is interrupted may replace the manifest, so this step must not be repeated.
+            StoreFiles.writeCurrent(staging.rowsDirectory());
+            note.record(staging, ResyncNote.LOADED);
+            complete();
+        } else {
+            LocalFiles.sync(staging.rowsDirectory());
+            note.record(staging, ResyncNote.progress(0, end));
+        }
+    }
+
+    private void complete() throws IOException {
+        staging.completeFiles(
+                note.point().id(), note.point().offset(), note.snapshot().streamDb());
+        outcome.complete();
+    }
+
+    @Override
+    public void close() throws IOException {
+        tasks.stop();
+        writer.close();
+    }
+}
