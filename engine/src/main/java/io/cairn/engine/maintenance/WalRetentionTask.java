@@ -3,6 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.KeyspaceSettings;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
@@ -33,6 +34,9 @@ final class WalRetentionTask {
     private static final long EARLY_BYTES = 4 << 20;
 
     private static final long EARLY_MILLIS = TimeUnit.SECONDS.toMillis(10);
+
+    /** The divisor of the spare disk space that limits the old rows. */
+    private static final int OLD_ROW_SHARE = 16;
 
     private final ActiveGeneration active;
     private final EngineContext context;
@@ -94,7 +98,9 @@ final class WalRetentionTask {
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {
         try {
-            wal.retain(context.clock().wallMillis(), space.missingBytes());
+            long missingBytes = space.missingBytes();
+            long freedBytes = retainOldRows(keyspace, missingBytes > 0);
+            wal.retain(context.clock().wallMillis(), Math.max(0, missingBytes - freedBytes));
             isRetaining = true;
         } catch (IOException e) {
             if (context.keyspace() != keyspace) {
@@ -108,6 +114,25 @@ final class WalRetentionTask {
             }
             isRetaining = false;
         }
+    }
+
+    /** Old rows give up their space before the WAL does. Returns the bytes that were freed. */
+    private long retainOldRows(Keyspace keyspace, boolean isSpaceMissing) {
+        HintLog hints = keyspace.hints();
+        if (hints == null) {
+            return 0;
+        }
+        long bytes = hints.oldRows().bytes();
+        KeyspaceSettings settings = context.settings();
+        long share = Math.max(0, space.spareBytes() / OLD_ROW_SHARE + bytes / OLD_ROW_SHARE);
+        boolean mayBeSent = context.primary() || context.isFollowed();
+        hints.oldRows()
+                .retain(
+                        mayBeSent ? keyspace.wal().start() : keyspace.state().offset(),
+                        isSpaceMissing || !settings.usesOldRows(keyspace)
+                                ? 0
+                                : Math.min(settings.oldRowBytes(), share));
+        return Math.max(0, bytes - hints.oldRows().bytes());
     }
 
     private void flush(Keyspace keyspace) {

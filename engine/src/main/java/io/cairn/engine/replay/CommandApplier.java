@@ -115,6 +115,8 @@ public final class CommandApplier {
     private @Nullable CommandPrefetcher prefetcher;
     private @Nullable CommandLookahead lookahead;
     private @Nullable ReplayHints hints;
+    private @Nullable OldRows oldRows;
+    private long unchangedFrom; // position after the last unit that had commands
     private long runNanos; // when the last command of the current run ended; 0 outside a run
     private long lastMillis; // the timestamp of the last command
     private int appliedDb;
@@ -153,6 +155,8 @@ public final class CommandApplier {
     void useHintsOf(Keyspace keyspace) {
         HintLog log = keyspace.hints();
         hints = log == null ? null : new ReplayHints(keyspace, log, applied);
+        oldRows = log == null ? null : new OldRows(batch.context(), keyspace, log, applied);
+        unchangedFrom = applied;
     }
 
     /**
@@ -162,9 +166,14 @@ public final class CommandApplier {
     public CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
         prefetcher = new CommandPrefetcher(
-                batch.context(), executor, commands::upcoming, end -> hints != null && hints.expects(end));
+                batch.context(),
+                executor,
+                commands::upcoming,
+                end -> hints != null && hints.expects(end),
+                oldRows == null ? null : oldRows.from(applied));
         lookahead = commands;
-        KeyWindow keys = new KeyWindow(batch.context(), executor, reader);
+        KeyWindow keys =
+                new KeyWindow(batch.context(), executor, reader, oldRows == null ? null : oldRows.from(applied));
         commands.beforeGroup(() -> {
             if (keys.isDue(prefetcher != null && prefetcher.isActive())) {
                 commit(lastMillis); // clients may be waiting for the locks of the batch
@@ -354,6 +363,7 @@ public final class CommandApplier {
             }
         } else if (!unit.isEmpty()) {
             run(end, nowMillis);
+            unchangedFrom = end;
         }
         applied = end;
         appliedDb = stream.db();
@@ -392,6 +402,9 @@ public final class CommandApplier {
             if (!isInRun) {
                 lock(nowMillis);
             }
+            if (oldRows != null) {
+                oldRows.supply(batch, unchangedFrom, applied);
+            }
             execute(end, mark);
         } catch (UnitFailedException | WouldBlockException e) {
             batch.rollback(mark);
@@ -401,6 +414,8 @@ public final class CommandApplier {
                 throw e;
             }
             run(end, nowMillis); // it spills, which needs a batch of its own
+        } finally {
+            batch.forgetSuppliedValues();
         }
     }
 

@@ -4,11 +4,13 @@ import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.Prefetch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.DiskReads;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongPredicate;
@@ -43,13 +45,14 @@ public final class CommandPrefetcher {
     private static final long MAX_CREDIT_NANOS = MAX_COMMANDS * DRY_RUN_NANOS;
     private static final long MAX_COMMAND_BYTES = 512 << 10;
 
-    /** A command in the window. It has no prefetch if a hint replaces its read. */
+    /** A command in the window. It has no prefetch if its value is cached or a hint replaces its read. */
     private record Started(long end, @Nullable Prefetch prefetch) {}
 
     private final RowPrefetcher prefetcher;
     private final CommandExecutor executor;
     private final Supplier<ByteBuffer> upcoming;
     private final LongPredicate hasHint;
+    private final @Nullable OldRows oldRows;
     private final Deque<Started> window = new ArrayDeque<>();
     private final AtomicLong creditNanos = new AtomicLong();
     private long creditedNanos = -1; // the part of this thread's read time that has been credited; -1 before first use
@@ -63,12 +66,17 @@ public final class CommandPrefetcher {
      * @param upcoming returns the reader's buffer, positioned after the last decoded command; it is not modified
      */
     public CommandPrefetcher(EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming) {
-        this(context, executor, upcoming, end -> false);
+        this(context, executor, upcoming, end -> false, null);
     }
 
-    /** Creates a prefetcher that leaves out the commands whose end positions {@code hasHint} accepts. */
+    /** Creates a prefetcher that leaves out the commands whose end positions {@code hasHint} accepts, and the values of old rows. */
     CommandPrefetcher(
-            EngineContext context, CommandExecutor executor, Supplier<ByteBuffer> upcoming, LongPredicate hasHint) {
+            EngineContext context,
+            CommandExecutor executor,
+            Supplier<ByteBuffer> upcoming,
+            LongPredicate hasHint,
+            @Nullable OldRows oldRows) {
+        this.oldRows = oldRows;
         this.hasHint = hasHint;
         this.prefetcher = new RowPrefetcher(context);
         this.executor = executor;
@@ -150,23 +158,32 @@ public final class CommandPrefetcher {
 
     private void add(byte[][] args, long end) {
         boolean isData = windowState.advance(args) == ControlCommand.OTHER;
-        if (isData && hasHint.test(end)) {
+        int db = windowState.db();
+        byte[] key = isData ? executor.simpleKey(args) : null;
+        OldRow old = key == null || oldRows == null ? null : oldRows.expected(end, db, key);
+        byte[] head = old == null ? null : old.head();
+        if (isData && (hasHint.test(end) || (key != null && prefetcher.isCached(db, key, head)))) {
             creditNanos.addAndGet(-HINTED_NANOS);
             window.add(new Started(end, null));
         } else if (isData) {
             creditNanos.addAndGet(-DRY_RUN_NANOS);
-            DryRun run = executor.dryRun(windowState.db(), args);
+            DryRun run = executor.dryRun(db, args);
             if (run != null) {
-                window.add(new Started(end, prefetcher.start(() -> load(run))));
+                Runnable reads = () -> {
+                    if (key == null || head == null || !Arrays.equals(head, prefetcher.readHead(db, key))) {
+                        prefetcher.load(run);
+                    }
+                };
+                window.add(new Started(end, prefetcher.start(() -> credited(reads))));
             }
         }
         windowEnd = end;
     }
 
-    private void load(DryRun run) {
+    private void credited(Runnable work) {
         DiskReads.OfThread reads = DiskReads.ofThread();
         long before = reads.nanos();
-        prefetcher.load(run);
+        work.run();
         credit(reads.nanos() - before);
     }
 }

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -76,12 +77,14 @@ final class KeyWindow {
     private final CommandExecutor executor;
     private final WalCommands commands;
     private final RowPrefetcher prefetcher;
+    private final @Nullable OldRows oldRows;
     private long end = -1;
     private int maxKeys = 2 * MIN_KEYS;
     private long heapBytes; // of the keys that are being collected
     private boolean wasCold;
 
-    KeyWindow(EngineContext context, CommandExecutor executor, WalCommands commands) {
+    KeyWindow(EngineContext context, CommandExecutor executor, WalCommands commands, @Nullable OldRows oldRows) {
+        this.oldRows = oldRows;
         this.context = context;
         this.executor = executor;
         this.commands = commands;
@@ -132,6 +135,7 @@ final class KeyWindow {
     /** Decodes the buffered commands without consuming them, and sets the end of the window. */
     private List<WantedKey> coldKeys(Keyspace keyspace, StreamState stream, boolean hasHints) {
         ByteBuffer bytes = commands.upcoming().duplicate();
+        long endOfRows = oldRows == null ? 0 : oldRows.end();
         long bufferEnd = commands.position() + bytes.remaining();
         RequestDecoder decoder = RequestDecoder.ofStream();
         decoder.failAbove(MAX_COMMAND_BYTES);
@@ -141,7 +145,12 @@ final class KeyWindow {
             for (byte[][] args;
                     keys.size() < maxKeys && heapBytes < bytes.capacity() && (args = decoder.next(bytes)) != null; ) {
                 if (stream.advance(args) == ControlCommand.OTHER && !(hasHints && Hint.isPlainSet(args))) {
-                    add(keyspace, stream.db(), args, keys);
+                    add(keyspace, stream.db(), args, bufferEnd - bytes.remaining(), keys);
+                }
+                if (keys.size() >= MIN_KEYS
+                        && endOfRows > commands.position()
+                        && endOfRows <= bufferEnd - bytes.remaining()) {
+                    break; // the old rows of the later commands are probably on their way
                 }
             }
         } catch (RuntimeException e) {
@@ -151,8 +160,10 @@ final class KeyWindow {
         return keys;
     }
 
-    private void add(Keyspace keyspace, int selected, byte[][] args, List<WantedKey> keys) {
-        boolean needsValue = !NEED_ONLY_HEADS.contains(ByteBuffer.wrap(args[0]));
+    private void add(Keyspace keyspace, int selected, byte[][] args, long commandEnd, List<WantedKey> keys) {
+        byte[] only = executor.simpleKey(args);
+        boolean needsValue = !NEED_ONLY_HEADS.contains(ByteBuffer.wrap(args[0]))
+                && (only == null || oldRows == null || oldRows.expected(commandEnd, selected, only) == null);
         executor.keys(selected, args, (name, db) -> {
             WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
             if (keyspace.diskStore().isCold(key)) {

@@ -1,6 +1,7 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
@@ -27,7 +28,7 @@ final class ReplayHints {
 
     private final Keyspace keyspace;
     private final HintLog log;
-    private final HintLog.Cursor blocks;
+    private final BlockLog<HintBlock>.Cursor blocks;
     private final Deque<HintBlock> admitted = new ArrayDeque<>();
     private int index; // of the next hint in the first admitted block
     private boolean verifiesNext;

@@ -3,6 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.OldRowBlock;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -87,6 +88,16 @@ public final class ReplicaWalWriter {
             HintLog hints = current().hints();
             if (hints != null) {
                 hints.receive(block);
+            }
+        });
+    }
+
+    /** Stores a block of old rows whose commands have been appended. */
+    public void oldRows(OldRowBlock block) {
+        context.shared(() -> {
+            HintLog hints = current().hints();
+            if (hints != null) {
+                hints.oldRows().add(block);
             }
         });
     }

@@ -25,6 +25,9 @@ public interface DiskStore extends RowStore {
     /** Loads sorted keys into the row cache, and returns the size of their rows. This is only a hint. */
     long load(List<WantedKey> keys);
 
+    /** Returns whether the value row of the key with this hash was recently read from the files, and forgets that. It can err. */
+    boolean takeValueRead(int hash);
+
     /** The size to which the row cache can grow at present. */
     long rowCacheCapacityBytes();
 

@@ -54,7 +54,7 @@ class KeyWindowTest {
         try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE);
                 WalCommands reader = CommandLookaheadTest.reader(log.toByteArray(), 10_000)) {
             DiskStore store = engine.keyspace().diskStore();
-            KeyWindow window = new KeyWindow(engine.context(), executor, reader);
+            KeyWindow window = new KeyWindow(engine.context(), executor, reader, null);
             assertFalse(window.isDue(false));
             for (int i = 0; i < KEYS; i++) {
                 if (window.isDue(i == 0)) {

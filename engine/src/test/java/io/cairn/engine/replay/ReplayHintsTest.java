@@ -10,6 +10,7 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.hint.OldString;
@@ -93,7 +94,7 @@ class ReplayHintsTest {
                     StandardCharsets.US_ASCII.encode(
                             alteration.apply(new String(stream.array(), StandardCharsets.US_ASCII))),
                     0);
-            HintLog.Cursor blocks = hints(primary).after(0);
+            BlockLog<HintBlock>.Cursor blocks = hints(primary).after(0);
             for (HintBlock block = blocks.peek(); block != null; block = blocks.peek()) {
                 writer.hints(block.bytes());
                 blocks.advance();

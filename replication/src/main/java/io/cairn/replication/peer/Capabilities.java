@@ -93,6 +93,12 @@ public final class Capabilities {
     /** The start of a message with a {@link io.cairn.engine.keyspace.hint.HintBlock} in Base64. */
     public static final String HINTS = "HINTS ";
 
+    /** The replica wants the message {@link #ROWS} while it lags. It counts only together with {@link #HEARTBEATS}. */
+    public static final String OLD_ROWS = "old-rows";
+
+    /** A message that is followed by the bytes of an {@link io.cairn.engine.keyspace.hint.OldRowBlock}. */
+    public static final String ROWS = "ROWS";
+
     /**
      * The prefix of a capability with a name from {@link StreamMessages}. The replica accepts messages that consist of
      * that capability, a space and a text. It counts only together with {@link #HEARTBEATS}.

@@ -1,7 +1,7 @@
 package io.cairn.replication.primary;
 
+import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.HintBlock;
-import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import java.util.Base64;
@@ -15,7 +15,7 @@ import java.util.function.IntConsumer;
  *
  * @param sent counts the bytes
  */
-record FeedHints(PeerChannel peer, HintLog.Cursor blocks, RecordBoundaries boundaries, IntConsumer sent) {
+record FeedHints(PeerChannel peer, BlockLog<HintBlock>.Cursor blocks, RecordBoundaries boundaries, IntConsumer sent) {
     /** Sends the blocks that are due at a position, and returns how many bytes may be sent from there. */
     long advanceTo(long position) {
         for (HintBlock next = blocks.peek(); next != null && next.end() <= position; next = blocks.peek()) {

@@ -94,6 +94,7 @@ public final class ReplicaFeed {
     private final @Nullable FeedDocument document;
     private final @Nullable HintLog hintLog;
     private @Nullable FeedHints hints;
+    private @Nullable FeedOldRows oldRows;
     private final ApplyLag applyLag = new ApplyLag();
     private final ApplyLag ordinaryApplyLag = new ApplyLag();
     private final SpilledWrites spilledWrites;
@@ -308,6 +309,9 @@ public final class ReplicaFeed {
         sentPosition = position;
         boundaries.beginAt(position);
         hints = hintLog == null ? null : new FeedHints(peer, hintLog.after(position), boundaries, feeds::sent);
+        if (hintLog != null && hello.accepts(Capabilities.OLD_ROWS) && !hello.isFetching()) {
+            oldRows = new FeedOldRows(peer, wal, hintLog.oldRows(), position, feeds::sent, this::wake);
+        }
         state(State.ONLINE, "position=" + position);
         pump();
     }
@@ -404,6 +408,9 @@ public final class ReplicaFeed {
             } catch (IOException e) {
                 drop("cannot read the WAL: " + e.getMessage());
             }
+        }
+        if (oldRows != null) {
+            oldRows.acknowledged(offset, ack.received());
         }
         feeds.acknowledged();
     }
@@ -505,8 +512,12 @@ public final class ReplicaFeed {
                 maxBytes = Math.min(maxBytes, messages.advanceTo(sentPosition));
                 maxBytes = Math.min(maxBytes, heartbeats.advanceTo(sentPosition));
                 maxBytes = hints == null ? maxBytes : Math.min(maxBytes, hints.advanceTo(sentPosition));
+
                 Region region = maxBytes == 0 ? null : from.next((int) Math.min(maxBytes, REGION_BYTES));
                 if (region == null) {
+                    if (oldRows != null && maxBytes > 0) {
+                        oldRows.sendAt(sentPosition);
+                    }
                     return;
                 }
                 // Checked after the region is chosen: the id changes before anything is appended under the new one.

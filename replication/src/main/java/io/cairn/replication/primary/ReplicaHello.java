@@ -56,6 +56,7 @@ public record ReplicaHello(
             Capabilities.READ_PROBES,
             Capabilities.LARGE_WRITES,
             Capabilities.REPLAY_HINTS,
+            Capabilities.OLD_ROWS,
             Capabilities.SHARED_DOCUMENT,
             Capabilities.NEEDS_DOCUMENT,
             Capabilities.HEARTBEATS);

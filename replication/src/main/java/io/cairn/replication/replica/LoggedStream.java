@@ -1,11 +1,13 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.keyspace.hint.OldRowBlock;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnitScanner;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.Capabilities;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -85,6 +87,9 @@ final class LoggedStream implements LinkStream {
         for (int end = 0; end < Math.min(buffer.position(), MESSAGE_BYTES_MAX); end++) {
             if (buffer.get(end) == '\n') {
                 String text = new String(buffer.array(), 1, end - 1, StandardCharsets.US_ASCII).strip();
+                if (text.equals(Capabilities.ROWS)) {
+                    return takeOldRows(end + 1);
+                }
                 scanned = end + 1;
                 keepFrom(scanned);
                 deliver(text);
@@ -95,6 +100,21 @@ final class LoggedStream implements LinkStream {
             throw new ProtocolException("message is longer than " + MESSAGE_BYTES_MAX + " bytes");
         }
         return false;
+    }
+
+    private boolean takeOldRows(int from) {
+        int to = from + OldRowBlock.BYTES;
+        if (buffer.position() < to) {
+            return false;
+        }
+        OldRowBlock block = OldRowBlock.decode(Arrays.copyOfRange(buffer.array(), from, to));
+        if (block == null) { // it may have lost bytes and swallowed commands
+            throw new ProtocolException("a block of old rows is corrupt");
+        }
+        scanned = to;
+        keepFrom(to);
+        writer.oldRows(block);
+        return true;
     }
 
     private void deliver(String message) {

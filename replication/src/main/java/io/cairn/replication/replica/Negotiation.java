@@ -1,9 +1,12 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -68,7 +71,11 @@ final class Negotiation {
         if (fullResync.wantsSecondConnection() && !takeOver.isPending()) {
             begun.offerSecondConnection();
         }
-        begun.offerMessages(context.messages().capabilities());
+        List<String> messages = new ArrayList<>(context.messages().capabilities());
+        if (engine.context().settings().usesOldRows(engine.keyspace())) {
+            messages.add(Capabilities.OLD_ROWS);
+        }
+        begun.offerMessages(messages);
         handshake = begun;
         link.enter(LinkState.HANDSHAKE, "connected");
         link.send(begun.ping());

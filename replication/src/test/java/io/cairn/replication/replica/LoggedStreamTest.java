@@ -87,6 +87,13 @@ class LoggedStreamTest {
     }
 
     @Test
+    void rejectsOldRowsThatHaveSwallowedCommands() {
+        LoggedStream stream = new LoggedStream(engine.intake(() -> true), 0, text -> {});
+        assertThrows(ProtocolException.class, () -> stream.take(US_ASCII.encode("+ROWS\r\n" + set(1).repeat(5000))));
+        assertEquals(0, engine.offset());
+    }
+
+    @Test
     void rejectsAMessageThatIsUnexpectedOrEndless() {
         LoggedStream plain = new LoggedStream(engine.intake(() -> true), 0, null);
         assertThrows(ProtocolException.class, () -> plain.take(US_ASCII.encode("+message\r\n")));

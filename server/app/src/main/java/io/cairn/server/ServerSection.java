@@ -137,6 +137,12 @@ final class ServerSection {
                         .add("wal_records", wal.records())
                         .add("wal_hints_bytes", hints == null ? 0 : hints.bytes())
                         .add("wal_hints_used", hints == null ? 0 : hints.used())
+                        .add(
+                                "wal_old_rows_bytes",
+                                hints == null ? 0 : hints.oldRows().bytes())
+                        .add(
+                                "wal_old_rows_used",
+                                hints == null ? 0 : hints.oldRows().used())
                         .add("wal_failed", wal.failure() == null ? 0 : 1);
             }
             Refusal refusal = error == null ? null : Refusal.of(error);

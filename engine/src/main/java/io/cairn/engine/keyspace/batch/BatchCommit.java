@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -47,6 +48,7 @@ final class BatchCommit implements Commit {
     private boolean serves;
     private @Nullable HintLog hintLog;
     private List<Hint> hints = List.of();
+    private List<OldRow> oldRows = List.of();
     private @Nullable LiveSize size;
     private LiveSize.@Nullable Change sizeChange;
 
@@ -105,9 +107,9 @@ final class BatchCommit implements Commit {
             account(current.state(), table, change);
         }
         hintLog = current.hints();
-        hints = log.sets().isEmpty() || exclusive || layout.isChanged() || isSpilled
-                ? List.of()
-                : hints(current.state());
+        boolean hasHints = !exclusive && !layout.isChanged() && !isSpilled;
+        hints = hasHints && !log.sets().isEmpty() ? hints(current.state()) : List.of();
+        oldRows = hasHints && !log.oldRows().isEmpty() ? oldRows(current) : List.of();
         return this;
     }
 
@@ -125,8 +127,24 @@ final class BatchCommit implements Commit {
         return found;
     }
 
+    /** A replica probably has to read from disk what its primary had to. */
+    private List<OldRow> oldRows(Keyspace current) {
+        List<OldRow> found = new ArrayList<>(log.oldRows().size());
+        for (OldRow old : log.oldRows()) {
+            int namespace = current.state().namespace(old.db(), old.key());
+            if (metas.isTouched(namespace, old.key())
+                    && current.diskStore().takeValueRead(KeyHash.of(namespace, old.key()))) {
+                found.add(old);
+            }
+        }
+        return found;
+    }
+
     /** Records the hints when the WAL has the commands, and the key counts do not include them yet. */
     private void recordHints(AppliedState state) {
+        if (hintLog != null && !oldRows.isEmpty() && replayedTo < 0) {
+            hintLog.oldRows().record(state.offset() - log.size(), oldRows);
+        }
         if (hintLog != null && !hints.isEmpty() && replayedTo < 0) {
             long base = state.offset() - log.size();
             hintLog.record(
@@ -164,6 +182,7 @@ final class BatchCommit implements Commit {
     /** Releases the rows, which may be large, since the next batch may be a long time away. */
     void clear() {
         hintLog = null;
+        oldRows = List.of();
         hints = List.of();
         size = null;
         sizeChange = null;

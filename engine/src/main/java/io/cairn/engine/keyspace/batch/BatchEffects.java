@@ -3,8 +3,10 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.hint.Hint;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.StorageException;
 import java.nio.ByteBuffer;
@@ -41,6 +43,8 @@ final class BatchEffects implements Commit.Log {
     private final WalBuffer bytes;
     private List<LoggedSet> sets = new ArrayList<>();
     private boolean listsSets;
+    private List<OldRow> oldRows = new ArrayList<>();
+    private long oldRowBytes;
     private List<Effect> effects = new ArrayList<>();
     private int firstDb = -1;
     private int db = -1;
@@ -79,6 +83,21 @@ final class BatchEffects implements Commit.Log {
     /** Returns the commands of the closed units that may get a hint. */
     List<LoggedSet> sets() {
         return sets;
+    }
+
+    /** Notes the row of a key that the batch has not changed, and that the current unit reads in order to change it. */
+    void oldRow(int ofDb, byte[] key, byte[] row) {
+        boolean isRepeated =
+                !oldRows.isEmpty() && oldRows.get(oldRows.size() - 1).key() == key;
+        if (!isRepeated && oldRowBytes < LargeRows.THRESHOLD_BYTES) {
+            oldRowBytes += row.length;
+            oldRows.add(new OldRow(bytes.size(), ofDb, key, ByteBuffer.wrap(row)));
+        }
+    }
+
+    /** Returns the noted rows. Their positions are indexes of the encoded bytes. */
+    List<OldRow> oldRows() {
+        return oldRows;
     }
 
     int effects() {
@@ -193,6 +212,9 @@ final class BatchEffects implements Commit.Log {
         while (!sets.isEmpty() && sets.get(sets.size() - 1).end() > mark.bytes()) {
             sets.remove(sets.size() - 1);
         }
+        while (!oldRows.isEmpty() && oldRows.get(oldRows.size() - 1).position() > mark.bytes()) {
+            oldRows.remove(oldRows.size() - 1);
+        }
         firstDb = mark.firstDb();
         db = mark.db();
         changes = mark.changes();
@@ -203,6 +225,10 @@ final class BatchEffects implements Commit.Log {
         bytes.clear();
         if (!sets.isEmpty()) {
             sets = new ArrayList<>();
+        }
+        if (oldRowBytes > 0) {
+            oldRows = new ArrayList<>();
+            oldRowBytes = 0;
         }
         effects.clear();
         firstDb = -1;

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
@@ -65,6 +66,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /** Whether the current unit includes a write command. */
     boolean writing;
 
+    private boolean listsOldRows;
+
     CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunReads dryRun) {
         this.context = context;
         this.owner = owner;
@@ -88,7 +91,13 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     void open() {
         if (!access.isOpen()) {
             access.open();
-            log.listSets(current().recordsHints());
+            boolean recordsHints = current().recordsHints();
+            log.listSets(recordsHints);
+            listsOldRows = recordsHints
+                    && context.isFollowed()
+                    && context.primary()
+                    && !isDryRun()
+                    && settings().usesOldRows(current());
             mode.begin();
             events.begin();
         }
@@ -199,7 +208,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         return needsNoStripes() || held.holds(hash);
     }
 
-    boolean holds(int db, byte[] key) {
+    /** Returns whether the batch may change a key without taking another lock. */
+    public boolean holds(int db, byte[] key) {
         return holds(KeyHash.of(namespace(db, key), key));
     }
 
@@ -336,7 +346,12 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * the command's own effects. The stripe must be held.
      */
     public byte @Nullable [] write(int db, byte[] key) {
-        return complete(loadAlive(db, key));
+        MetaOverlay.Entry entry = loadAlive(db, key);
+        byte[] row = complete(entry);
+        if (listsOldRows && row != null && !entry.touched() && !entry.changed() && OldRow.isEligible(key, row)) {
+            log.oldRow(db, key, row);
+        }
+        return row;
     }
 
     /**
@@ -350,9 +365,11 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /** Returns an entry's row with its value. The stripe is held, so the stored value is the one of the head. */
     private byte @Nullable [] complete(MetaOverlay.Entry entry) {
         byte[] row = metas.untrimmed(entry, access);
-        return row == null || !SplitRow.isHead(row)
-                ? row
-                : SplitRow.join(row, access.value(entry.hash, entry.namespace, entry.key));
+        if (row == null || !SplitRow.isHead(row)) {
+            return row;
+        }
+        byte[] supplied = entry.suppliedValue;
+        return SplitRow.join(row, supplied != null ? supplied : access.value(entry.hash, entry.namespace, entry.key));
     }
 
     MetaOverlay.Entry loadAlive(int db, byte[] key) {

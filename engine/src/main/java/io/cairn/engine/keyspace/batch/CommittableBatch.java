@@ -15,6 +15,7 @@ import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -45,6 +46,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
             long heldBytes) {}
 
     private final BatchCommit changes;
+    private final List<MetaOverlay.Entry> supplied = new ArrayList<>();
     private long replayedTo = -1;
     private long cycle;
     private boolean isClosed;
@@ -533,6 +535,20 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         metas.add(hash, db, namespace, key, placeholder, false).isAssumed = true;
         accessed(hash, placeholder, mode.areWritesQuiet());
         return true;
+    }
+
+    /** Makes the batch take the value of a locked key, whose row is a head, from this row instead of the store. */
+    public void supplyValue(int db, byte[] key, byte[] row) {
+        MetaOverlay.Entry entry = load(db, key);
+        entry.suppliedValue = row;
+        supplied.add(entry);
+    }
+
+    /** Ends the effect of {@link #supplyValue}. */
+    public void forgetSuppliedValues() {
+        while (!supplied.isEmpty()) {
+            supplied.remove(supplied.size() - 1).suppliedValue = null;
+        }
     }
 
     /** Adds a command from another primary's stream to the unit unchanged. This node logs it as its own write. */

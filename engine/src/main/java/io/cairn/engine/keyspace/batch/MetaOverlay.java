@@ -42,6 +42,7 @@ final class MetaOverlay {
         private final boolean isTrimmed;
         byte @Nullable [] row;
         boolean isAssumed; // whether the original is a placeholder from a hint
+        byte @Nullable [] suppliedValue; // takes the place of the stored value row
         private byte @Nullable [] completeOriginal;
         private int parkedAt = -1; // the index of the entry, while a row is parked
         private boolean isOriginalParked;

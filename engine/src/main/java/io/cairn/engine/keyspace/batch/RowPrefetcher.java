@@ -3,9 +3,11 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -56,8 +58,20 @@ public final class RowPrefetcher {
 
     /** Whether the key's meta row is cached and contains the whole value. This is much cheaper than a dry run. */
     public boolean isValueCached(int db, byte[] key) {
-        byte[] prefix = cachedPrefix(db, key);
-        return prefix != null && !MetaRow.inRows(prefix) && !SplitRow.isHead(prefix);
+        return isCached(db, key, null);
+    }
+
+    /** Like {@link #isValueCached}, but also accepts a head for which the caller has the value. */
+    public boolean isCached(int db, byte[] key, byte @Nullable [] head) {
+        byte[] prefix = db >= 0 && db < context.keyspace().state().databases() ? cachedPrefix(db, key) : null;
+        return prefix != null && !MetaRow.inRows(prefix) && (!SplitRow.isHead(prefix) || Arrays.equals(prefix, head));
+    }
+
+    /** Caches and returns a key's meta row or head, without reading a value row. */
+    public byte @Nullable [] readHead(int db, byte[] key) {
+        Keyspace keyspace = context.keyspace();
+        int namespace = keyspace.state().namespace(db, key);
+        return keyspace.store().head(KeyHash.of(namespace, key), namespace, key, ReadOptions.PREFETCH);
     }
 
     private byte @Nullable [] cachedPrefix(int db, byte[] key) {

@@ -6,7 +6,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  */
-public final class HintBlock {
+public final class HintBlock implements BlockLog.Block {
     /** The size of every block. */
     public static final int BYTES = 8 << 10;
 
@@ -54,7 +53,7 @@ public final class HintBlock {
     /** Decodes a block and keeps the array. Returns null if it is corrupt or has another version. */
     public static @Nullable HintBlock decode(byte[] bytes) {
         ByteBuffer in = ByteBuffer.wrap(bytes);
-        if (bytes.length != BYTES || in.getInt() != checksum(bytes) || in.get() != VERSION) {
+        if (bytes.length != BYTES || in.getInt() != BlockLog.checksum(bytes) || in.get() != VERSION) {
             return null;
         }
         byte[] id = new byte[in.get() & 0xFF];
@@ -79,13 +78,12 @@ public final class HintBlock {
         return hints.isEmpty() || origin.offset() < 0 ? null : new HintBlock(bytes, origin, hints);
     }
 
-    static int checksum(byte[] block) {
-        CRC32C crc = new CRC32C();
-        crc.update(block, Integer.BYTES, BYTES - Integer.BYTES);
-        return (int) crc.getValue();
+    @Override
+    public String id() {
+        return origin.id();
     }
 
-    /** Returns the encoded block, which must not be modified. */
+    @Override
     public byte[] bytes() {
         return bytes;
     }
@@ -101,6 +99,7 @@ public final class HintBlock {
     }
 
     /** Returns the position after the command of the last hint. */
+    @Override
     public long end() {
         return hints.get(hints.size() - 1).end();
     }
@@ -144,7 +143,7 @@ public final class HintBlock {
         }
 
         byte[] finish() {
-            return out.putInt(0, checksum(out.array())).array();
+            return out.putInt(0, BlockLog.checksum(out.array())).array();
         }
     }
 }

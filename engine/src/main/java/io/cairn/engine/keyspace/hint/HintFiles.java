@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.hint;
 
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.DirectoryIteratorException;
@@ -10,8 +11,7 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * A sequence of numbered blocks in a directory, in which file N starts with block N times {@value #FILE_BLOCKS}. Nothing
- * is synced, and no file stays open.
+ * A sequence of numbered blocks in a directory, in which file N starts with block N times {@value #FILE_BLOCKS}. Appends are not synced, and no file stays open.
  *
  * <p>One thread at a time may append, while another deletes and any number read.
  *
@@ -21,10 +21,15 @@ final class HintFiles {
     static final int FILE_BLOCKS = 128;
 
     private final Path directory;
+    private final String prefix;
+    private final int blockBytes;
     private volatile long first;
     private volatile long next;
 
-    HintFiles(Path directory) {
+    /** @param prefix precedes the number in the name of each file */
+    HintFiles(Path directory, String prefix, int blockBytes) {
+        this.prefix = prefix;
+        this.blockBytes = blockBytes;
         this.directory = directory;
     }
 
@@ -35,8 +40,8 @@ final class HintFiles {
             try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
                 for (Path file : files) {
                     String name = file.getFileName().toString();
-                    if (name.matches("0|[1-9][0-9]{0,14}")) {
-                        numbers.add(Long.parseLong(name) * FILE_BLOCKS);
+                    if (name.matches(prefix + "(0|[1-9][0-9]{0,14})")) {
+                        numbers.add(Long.parseLong(name.substring(prefix.length())) * FILE_BLOCKS);
                     }
                 }
             } catch (DirectoryIteratorException e) {
@@ -47,7 +52,7 @@ final class HintFiles {
             return;
         }
         long oldest = numbers.last();
-        next = oldest + Math.min(FILE_BLOCKS, Files.size(file(oldest)) / HintBlock.BYTES);
+        next = oldest + Math.min(FILE_BLOCKS, Files.size(file(oldest)) / blockBytes);
         while (numbers.contains(oldest - FILE_BLOCKS)) {
             oldest -= FILE_BLOCKS;
         }
@@ -68,7 +73,7 @@ final class HintFiles {
     }
 
     byte[] read(long number) throws IOException {
-        byte[] block = new byte[HintBlock.BYTES];
+        byte[] block = new byte[blockBytes];
         try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "r")) {
             file.seek(position(number));
             file.readFully(block);
@@ -88,7 +93,7 @@ final class HintFiles {
         next = number + 1;
     }
 
-    /** Deletes the blocks from a number on. There must be no readers yet. */
+    /** Durably deletes the blocks from a number on. There must be no readers yet. */
     void truncate(long number) throws IOException {
         long end = next;
         next = number;
@@ -98,8 +103,20 @@ final class HintFiles {
         if (position(number) > 0) {
             try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "rw")) {
                 file.setLength(position(number));
+                file.getFD().sync();
             }
         }
+        LocalFiles.sync(directory);
+    }
+
+    long bytes() {
+        long oldest = first;
+        return (next - oldest) * blockBytes;
+    }
+
+    /** Skips the unwritten blocks of the oldest file, so that it can be deleted. It counts as an append. */
+    void completeOldest() {
+        next = Math.max(next, first + FILE_BLOCKS);
     }
 
     /** Deletes the oldest file, which must be full. */
@@ -110,10 +127,10 @@ final class HintFiles {
     }
 
     private Path file(long number) {
-        return directory.resolve(Long.toString(number / FILE_BLOCKS));
+        return directory.resolve(prefix + number / FILE_BLOCKS);
     }
 
-    private static long position(long number) {
-        return number % FILE_BLOCKS * HintBlock.BYTES;
+    private long position(long number) {
+        return number % FILE_BLOCKS * blockBytes;
     }
 }

@@ -1,11 +1,11 @@
 package io.cairn.engine.keyspace.hint;
 
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.CommitLog;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -13,14 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The hints for one WAL, in the order of their commands.
- *
- * <ul>
- *   <li>A block is accepted or returned only if it is intact, and the WAL has all its commands under its replication ID.
- *       Only one node ever writes under an ID, so these are the commands for which it was recorded.
- *   <li>Only full blocks are written, and they are deleted with the WAL. The newest hints are therefore not available.
- *   <li>No method fails because of the disk. The hints concerned are then missing.
- * </ul>
+ * The hints for one WAL: those for SETs, and the {@linkplain #oldRows old rows}. Only full blocks are written, so the
+ * newest hints are not available.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,18 +24,20 @@ public final class HintLog {
 
     private static final Logger LOG = LoggerFactory.getLogger(HintLog.class);
 
-    private final HintFiles files;
+    private final BlockLog<HintBlock> blocks;
+    private final OldRowLog oldRows;
+    private final Path directory;
     private final Path contradiction;
     private final CommitLog wal;
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private final LongAdder used = new LongAdder();
+
     private HintBlock.@Nullable Builder filling; // guarded by this
-    private volatile long end; // of the last block that was written
     private volatile boolean isContradicted;
-    private long retainedFrom = -1; // confined to the caller of retain
 
     private HintLog(Path directory, CommitLog wal) {
-        this.files = new HintFiles(directory);
+        this.blocks = new BlockLog<>(new HintFiles(directory, "", HintBlock.BYTES), wal, HintBlock::decode);
+        this.oldRows = new OldRowLog(directory, wal);
+        this.directory = directory;
         this.contradiction = directory.resolve("CONTRADICTED");
         this.isContradicted = Files.exists(contradiction);
         this.wal = wal;
@@ -49,28 +45,12 @@ public final class HintLog {
 
     /** Opens the hints of a WAL, and deletes those for a tail that it has lost. The first block creates the directory. */
     public static HintLog open(Path directory, CommitLog wal) {
-        HintLog log = new HintLog(directory, wal);
-        try {
-            log.recover();
-        } catch (IOException e) {
-            log.failed(e);
-        }
-        return log;
+        return new HintLog(directory, wal);
     }
 
-    private void recover() throws IOException {
-        files.load();
-        long next = files.next();
-        for (; next > files.first(); next--) {
-            HintBlock last = read(next - 1);
-            if (last != null) {
-                end = last.end();
-                break;
-            }
-        }
-        if (next < files.next()) {
-            files.truncate(next);
-        }
+    /** Returns the hints that contain values. */
+    public OldRowLog oldRows() {
+        return oldRows;
     }
 
     /**
@@ -90,7 +70,7 @@ public final class HintLog {
             }
             block.add(base, hint);
             if (block.isFull()) {
-                append(block.finish(), block.end());
+                blocks.append(block.finish(), block.end());
                 block = null;
             }
         }
@@ -98,67 +78,19 @@ public final class HintLog {
     }
 
     /** Stores a block from the primary, unless it is invalid or already known. */
-    public synchronized void receive(byte[] bytes) {
-        HintBlock block = validated(bytes);
-        if (block != null && block.end() > end) {
-            append(bytes, block.end());
-        }
-    }
-
-    private void append(byte[] block, long blockEnd) {
-        try {
-            files.append(block);
-            end = blockEnd;
-        } catch (IOException e) {
-            failed(e);
-        }
-    }
-
-    private @Nullable HintBlock validated(byte[] bytes) {
+    public void receive(byte[] bytes) {
         HintBlock block = HintBlock.decode(bytes);
-        boolean isOfWal = block != null
-                && block.end() <= wal.end()
-                && wal.identity().isValid(block.origin().id(), block.end());
-        return isOfWal ? block : null;
-    }
-
-    private @Nullable HintBlock read(long number) {
-        try {
-            return validated(files.read(number));
-        } catch (IOException e) {
-            if (number >= files.first()) {
-                failed(e);
-            }
-            return null;
+        if (block != null) {
+            blocks.receive(block);
         }
     }
 
-    private void failed(IOException e) {
-        if (hasWarned.compareAndSet(false, true)) {
-            LOG.warn("cannot access replay hints; recovery and replicas may be slower reason=\"{}\"", e.toString());
-        } else {
-            LOG.debug("cannot access replay hints", e);
-        }
-    }
-
-    /** Deletes the files whose commands the WAL no longer has. Only one thread may call this. */
+    /** Deletes the hints for the SETs that the WAL no longer has. Only one thread may call this. */
     public void retain() {
-        long start = wal.start();
-        try {
-            while (start != retainedFrom && files.first() + HintFiles.FILE_BLOCKS <= files.next()) {
-                HintBlock last = read(files.first() + HintFiles.FILE_BLOCKS - 1);
-                if (last != null && last.end() > start) {
-                    break;
-                }
-                files.deleteOldest();
-            }
-            retainedFrom = start;
-        } catch (IOException e) {
-            failed(e);
-        }
+        blocks.retain(wal.start(), Long.MAX_VALUE);
     }
 
-    /** Records that the rows differ from what the hints state, after which this node neither uses nor records any. */
+    /** Records durably that the rows differ from what the hints state, after which this node neither uses nor records any. */
     public void contradicted(long offset) {
         if (!isContradicted) {
             isContradicted = true;
@@ -168,9 +100,12 @@ public final class HintLog {
                     wal.identity().id(),
                     offset);
             try {
-                Files.write(contradiction, new byte[0]);
+                LocalFiles.write(contradiction, new byte[0]);
+                LocalFiles.sync(directory);
             } catch (IOException e) {
-                failed(e);
+                LOG.warn(
+                        "cannot record that replay hints are ignored; a restart would use them again reason=\"{}\"",
+                        e.toString());
             }
         }
     }
@@ -180,59 +115,23 @@ public final class HintLog {
         return isContradicted;
     }
 
-    /** Counts a hint that has replaced a read. */
+    /** Counts a hint that has replaced the read of a SET. */
     public void countUse() {
         used.increment();
     }
 
-    /** Returns the number of hints that have replaced a read. */
+    /** Returns the number of hints that have replaced the read of a SET. */
     public long used() {
         return used.sum();
     }
 
-    /** Returns the size of the files. */
+    /** Returns the size of the hints for SETs. */
     public long bytes() {
-        long first = files.first();
-        return (files.next() - first) * HintBlock.BYTES;
+        return blocks.bytes();
     }
 
     /** Returns a cursor at the first block that ends after a position, or at a later one if some are unreadable. */
-    public Cursor after(long position) {
-        long high = files.next();
-        long low = position >= end ? high : files.first();
-        while (low < high) {
-            long middle = (low + high) >>> 1;
-            HintBlock block = read(middle);
-            if (block == null || block.end() <= position) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return new Cursor(low);
-    }
-
-    /** Reads blocks in order for one thread, and continues as the log grows. It needs no closing. */
-    public final class Cursor {
-        private long next;
-        private @Nullable HintBlock current;
-
-        private Cursor(long next) {
-            this.next = next;
-        }
-
-        /** Returns the current block, or null at the end. It also returns null once for each invalid block. */
-        public @Nullable HintBlock peek() {
-            if (current == null && next < files.next()) {
-                next = Math.max(next, files.first());
-                current = next < files.next() ? read(next++) : null;
-            }
-            return current;
-        }
-
-        /** Moves past the block that {@link #peek} has returned. */
-        public void advance() {
-            current = null;
-        }
+    public BlockLog<HintBlock>.Cursor after(long position) {
+        return blocks.after(position);
     }
 }

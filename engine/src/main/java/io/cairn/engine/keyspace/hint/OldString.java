@@ -35,7 +35,7 @@ public record OldString(boolean hasValueRow, long expireAtMillis) {
     }
 
     /** A short HyperLogLog is a long one on a node with a lower {@code hll-sparse-max-bytes}. */
-    private static boolean isHyperLogLog(byte[] row) {
+    static boolean isHyperLogLog(byte[] row) {
         int start = MetaRow.payloadStart(row);
         int end = Math.min(row.length, start + HYPERLOGLOG.length);
         return Arrays.equals(row, start, end, HYPERLOGLOG, 0, HYPERLOGLOG.length);

@@ -183,6 +183,11 @@ public final class RocksRowStore implements DiskStore {
         return stored.provesAbsent(RowHash.of(namespace, key), namespace, key);
     }
 
+    @Override
+    public boolean takeValueRead(int hash) {
+        return reader.takeValueRead(hash);
+    }
+
     /** Does the background work of the key filter on the calling thread, for tests. */
     void maintainKeyFilter() {
         keyFilter.maintain();

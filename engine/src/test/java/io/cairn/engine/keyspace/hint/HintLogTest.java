@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -79,7 +80,7 @@ class HintLogTest {
     /** Reads the blocks after a position, and checks that they have only hints of the current WAL. */
     private List<HintBlock> blocks(long position) {
         List<HintBlock> blocks = new ArrayList<>();
-        HintLog.Cursor cursor = log.after(position);
+        BlockLog<HintBlock>.Cursor cursor = log.after(position);
         for (int i = 0; i < log.bytes() / HintBlock.BYTES; i++, cursor.advance()) {
             HintBlock block = cursor.peek();
             if (block != null) {
@@ -106,7 +107,7 @@ class HintLogTest {
         for (long position : new long[] {0, 1, 99_999, 218_000, wal.end()}) {
             assertCompleteAfter(position);
         }
-        HintLog.Cursor slow = log.after(0);
+        BlockLog<HintBlock>.Cursor slow = log.after(0);
         log.retain();
         assertCompleteAfter(0);
         wal.sync();
@@ -205,7 +206,7 @@ class HintLogTest {
             byte[] bytes = valid.clone();
             int index = random.nextBoolean() ? random.nextInt(-60, 60) : random.nextInt();
             bytes[Math.floorMod(index, bytes.length)] = (byte) random.nextInt(random.nextBoolean() ? 8 : 256);
-            ByteBuffer.wrap(bytes).putInt(HintBlock.checksum(bytes));
+            ByteBuffer.wrap(bytes).putInt(BlockLog.checksum(bytes));
             HintBlock block = HintBlock.decode(bytes);
             assertTrue(block == null
                     || (bytes[4] == 1 && block.end() > block.origin().offset()));
@@ -220,6 +221,70 @@ class HintLogTest {
         assertNull(OldString.of(row(ValueType.STRING, new byte[Strings.CHUNK_BYTES + 1])));
         assertNull(OldString.of(row(ValueType.STRING, "HYLL".getBytes(US_ASCII))));
         assertNull(OldString.of(row(ValueType.HASH, new byte[4])));
+    }
+
+    /** Appends commits of 100 bytes, each with 100 rows at its start. */
+    private void writeOldRows(int commits) throws IOException {
+        OldRow row = new OldRow(0, 3, new byte[] {'k'}, ByteBuffer.wrap(row(ValueType.HASH, new byte[2000])));
+        for (int i = 0; i < commits; i++) {
+            long base = wal.end();
+            wal.append(ByteBuffer.allocate(100), 0, 0);
+            log.oldRows().record(base, Collections.nCopies(100, row));
+        }
+    }
+
+    @Test
+    void keepsTheNewestOldRowsWithinTheirLimit() throws IOException {
+        long limit = 20 << 20;
+        log.oldRows().retain(0, limit);
+        writeOldRows(120);
+        assertEquals(limit, log.oldRows().bytes());
+        log.oldRows().retain(0, limit);
+        writeOldRows(2);
+        assertNotNull(log.oldRows().from(wal.end() - 100).peek());
+        assertEquals(log.oldRows().bytes(), reopen().oldRows().bytes());
+
+        log.oldRows().retain(0, 0);
+        writeOldRows(2);
+        assertEquals(0, reopen().oldRows().bytes());
+        log.oldRows().retain(0, limit);
+        writeOldRows(2);
+        assertNotNull(reopen().oldRows().from(0).peek());
+    }
+
+    @Test
+    void keepsAllBlocksOfOneUnitButNoneOfAnotherHistory() throws IOException {
+        writeOldRows(3);
+        BlockLog<OldRowBlock>.Cursor cursor = log.oldRows().from(0);
+        long found = 0;
+        for (OldRowBlock block = cursor.peekAfter(100); block != null; block = cursor.peekAfter(100)) {
+            found += block.rows().stream()
+                    .filter(row -> row.position() == 100 && row.db() == 3)
+                    .count();
+            cursor.advance();
+        }
+        assertEquals(100, found);
+        wal.identity(wal.identity().continuedAs("b", 100));
+        assertNull(log.oldRows().from(100).peek());
+    }
+
+    @Seeded(runs = 2, longRuns = 200)
+    void decodesAndComparesAnyOldRowsWithAValidChecksum(long seed) throws IOException {
+        random.setSeed(seed);
+        writeOldRows(1);
+        OldRowBlock valid = log.oldRows().from(0).peek();
+        byte[] own = valid.rows().get(0).copy();
+        for (int i = 0; i < 1000; i++) {
+            byte[] bytes = valid.bytes().clone();
+            bytes[random.nextInt(random.nextBoolean() ? 50 : bytes.length)] = (byte) random.nextInt();
+            ByteBuffer.wrap(bytes).putInt(BlockLog.checksum(bytes));
+            OldRowBlock block = OldRowBlock.decode(bytes);
+            for (OldRow old : block == null ? List.<OldRow>of() : block.rows()) {
+                byte[] row = old.copy();
+                boolean isSame = OldRow.isEligible(old.key(), row) && OldRow.compare(row, own) == OldRow.Verdict.SAME;
+                assertTrue(old.position() <= block.end() && (!isSame || Arrays.equals(row, own)));
+            }
+        }
     }
 
     private static byte[] row(ValueType type, byte[] payload) {

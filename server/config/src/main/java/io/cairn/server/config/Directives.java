@@ -160,6 +160,9 @@ public final class Directives {
             .range(65536, 1125899906842624L)
             .fixed()
             .doc("Maximum amount of WAL to replay after a power failure. Beyond it, the memtable is flushed to disk.");
+    public static final Directive WAL_OLD_ROWS_BYTES = WAL_AND_DURABILITY
+            .directive(Kind.MEMORY, "wal-old-rows-bytes", "1073741824")
+            .doc("Maximum disk space for the old values that spare a lagging replica its reads; 0 disables them.");
     public static final Directive MIN_FREE = WAL_AND_DURABILITY
             .directive(Kind.MEMORY, "min-free-disk-bytes", "268435456")
             .doc(

@@ -208,6 +208,9 @@ public final class EngineSettings {
         configuration.follow(
                 Directives.LAZY_EXPIRE, value -> context.configure(old -> old.withLazyExpire(value.equals("yes"))));
         configuration.follow(
+                Directives.WAL_OLD_ROWS_BYTES,
+                value -> context.configure(old -> old.withOldRowBytes(Long.parseLong(value))));
+        configuration.follow(
                 Directives.IMPORT_MODE, value -> context.configure(old -> old.withImportMode(value.equals("yes"))));
         long accessTableBytes = budget().poolBytes() / ACCESS_TABLE_SHARE;
         // A rollback could restore neither evicted keys nor a tolerated excess, so maxdisk applies only after CONFIG

@@ -1,0 +1,135 @@
+package io.cairn.engine.replay;
+
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.hint.BlockLog;
+import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.OldRow;
+import io.cairn.engine.keyspace.hint.OldRowBlock;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.SplitRow;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows a replay through the old rows, and holds those of one unit. The applier and each prefetcher have their own,
+ * because the heap could not hold all the rows between them.
+ *
+ * <p>A row replaces the read of a value only if this node's own head is the same. Now and then the value is read anyway,
+ * and it is compared whenever it is in memory. A contradiction ends the use of all hints.
+ *
+ * <p><i>Confined to the thread that executes the stream.</i>
+ */
+final class OldRows {
+    /** The first row is compared with the stored value, and then one in this many. Each such read delays the replay. */
+    private static final int SAMPLE_ROWS = 1024;
+
+    private static final int MAX_UNIT_BYTES = LargeRows.THRESHOLD_BYTES;
+
+    private final EngineContext context;
+    private final Keyspace keyspace;
+    private final HintLog hints;
+    private final BlockLog<OldRowBlock>.Cursor blocks;
+    private final Deque<OldRow> ahead = new ArrayDeque<>();
+    private final List<OldRow> current = new ArrayList<>();
+    private long currentPosition = -1;
+    private long currentBytes;
+    private long matches;
+
+    OldRows(EngineContext context, Keyspace keyspace, HintLog hints, long position) {
+        this.context = context;
+        this.keyspace = keyspace;
+        this.hints = hints;
+        this.blocks = hints.oldRows().from(position);
+    }
+
+    /** Returns another reader of the same rows. */
+    OldRows from(long position) {
+        return new OldRows(context, keyspace, hints, position);
+    }
+
+    private boolean isEnabled() {
+        return context.settings().usesOldRows(keyspace);
+    }
+
+    /** Returns a position from which there are no rows yet. */
+    long end() {
+        return isEnabled() ? hints.oldRows().end() : 0;
+    }
+
+    /** Moves to the rows with the highest position in a range. Rows before that range may be skipped. */
+    private void advance(long from, long to) {
+        for (OldRow next = peek(from); next != null && next.position() <= to; next = peek(from)) {
+            ahead.remove();
+            if (next.position() != currentPosition) {
+                current.clear();
+                currentPosition = next.position();
+                currentBytes = 0;
+            }
+            currentBytes += (long) next.key().length + next.row().remaining();
+            if (currentBytes <= MAX_UNIT_BYTES) {
+                current.add(next);
+            }
+        }
+    }
+
+    private @Nullable OldRow peek(long from) {
+        OldRowBlock block = ahead.isEmpty() ? blocks.peekAfter(from) : null;
+        if (block != null) {
+            ahead.addAll(block.rows());
+            blocks.advance();
+        }
+        return ahead.peek();
+    }
+
+    /** Returns the row that a key of the command that ends at a position will probably have. Positions must not decrease. */
+    @Nullable
+    OldRow expected(long end, int db, byte[] key) {
+        advance(end - MAX_UNIT_BYTES, end - 1);
+        for (int i = 0; i < current.size() && currentPosition >= end - MAX_UNIT_BYTES; i++) {
+            OldRow row = current.get(i);
+            if (row.db() == db && Arrays.equals(row.key(), key)) {
+                return isEnabled() ? row : null;
+            }
+        }
+        return null;
+    }
+
+    /**
+     * Gives the batch the values for the unit that begins at {@code start}, which has its locks and has not run yet.
+     *
+     * @param unchangedFrom the position since which no command has run
+     */
+    void supply(CommittableBatch batch, long unchangedFrom, long start) {
+        advance(unchangedFrom, start);
+        for (int i = 0; currentPosition >= unchangedFrom && i < current.size() && isEnabled(); i++) {
+            OldRow old = current.get(i);
+            byte[] row = old.copy();
+            if (old.db() < batch.databases() && OldRow.isEligible(old.key(), row) && batch.holds(old.db(), old.key())) {
+                supply(batch, old, row);
+            }
+        }
+    }
+
+    private void supply(CommittableBatch batch, OldRow old, byte[] row) {
+        byte[] own = batch.writeHead(old.db(), old.key());
+        OldRow.Verdict verdict = OldRow.compare(row, own);
+        if (verdict == OldRow.Verdict.SAME && own != null && SplitRow.isHead(own)) {
+            if (matches++ % SAMPLE_ROWS == 0) {
+                verdict = OldRow.compare(row, batch.write(old.db(), old.key()));
+            } else {
+                batch.supplyValue(old.db(), old.key(), row);
+                hints.oldRows().countUse();
+            }
+        }
+        if (verdict == OldRow.Verdict.CONTRADICTION) {
+            batch.forgetSuppliedValues();
+            hints.contradicted(old.position());
+        }
+    }
+}
