@@ -45,7 +45,7 @@ public final class Keys {
         for (Family family : new Family[] {Family.ROWS, Family.SCORES}) {
             try (RowCursor cursor = cursor(batch, family, version)) {
                 for (cursor.seekToFirst(); cursor.valid() && count < NewRows.MIN_INGESTED_ROWS; cursor.next()) {
-                    count += 1 + cursor.valueBytes() / ROW_BYTES;
+                    count += 1 + (cursor.key().length + cursor.valueBytes()) / ROW_BYTES;
                 }
             }
         }
