@@ -571,7 +571,7 @@ public final class WriteBuffer {
         whileAdding(() -> {
             requireUsable();
             Memtable active = memtables.active;
-            if (active.records.bytes() > 0) {
+            if (active.records.bytes() > 0 || active.spill() != null) {
                 seal();
                 active.lastFrame = lastFrame;
                 memtables = new Memtables(next, active);
