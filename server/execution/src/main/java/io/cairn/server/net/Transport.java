@@ -2,7 +2,9 @@ package io.cairn.server.net;
 
 import io.netty.channel.ChannelOption;
 import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollIoHandler;
@@ -71,6 +73,16 @@ public enum Transport {
             case IO_URING -> IoUringIoHandler.newFactory();
             case NIO -> NioIoHandler.newFactory(SelectorProvider.provider(), YieldingSelectStrategy::new);
         };
+    }
+
+    /**
+     * Returns the allocator with which a listener accepts up to {@code max} connections per iteration. Netty's epoll
+     * transport would otherwise take each accepted connection for a short read, and stop after it.
+     */
+    RecvByteBufAllocator accepting(int max) {
+        return new ServerChannelRecvByteBufAllocator()
+                .respectMaybeMoreData(this != EPOLL)
+                .maxMessagesPerRead(max);
     }
 
     Class<? extends ServerChannel> serverChannel() {
