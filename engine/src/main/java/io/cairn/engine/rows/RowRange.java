@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -28,5 +29,15 @@ public record RowRange(Family family, byte[] from, byte[] to) {
     /** Whether a key lies within this range. */
     public boolean contains(byte[] key) {
         return Arrays.compareUnsigned(from, key) <= 0 && Arrays.compareUnsigned(key, to) < 0;
+    }
+
+    /** The version that all rows of a range of ROWS or SCORES share, or -1 if the range spans several. */
+    public static long version(byte[] from, byte @Nullable [] to) {
+        if (to == null || from.length < Long.BYTES || to.length < Long.BYTES) {
+            return -1;
+        }
+        long version = ByteBuffer.wrap(from).getLong();
+        long end = ByteBuffer.wrap(to).getLong();
+        return end == version || (end == version + 1 && to.length == Long.BYTES) ? version : -1;
     }
 }

@@ -32,6 +32,17 @@ public interface RowStore extends RowView, RowSink {
         return row == null ? -1 : row.length;
     }
 
+    /**
+     * Like {@link #cursor}, for a caller that reads most of a collection, which the store may then cache whole. Opening
+     * the cursor may already throw {@link WouldBlockException}.
+     *
+     * @param from a key that starts with the collection's version
+     * @param count approximate number of elements in the collection
+     */
+    default RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+        return cursor(part.family(), from, to, mode);
+    }
+
     /** Applies the batch atomically. */
     @Override
     void write(RowBatch batch);

@@ -2,6 +2,7 @@ package io.cairn.engine.types;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
@@ -70,7 +71,16 @@ public final class WouldBlockStore implements RowStore {
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK);
+        return refusing(store.cursor(family, from, to, ReadOptions.DISK), mode);
+    }
+
+    @Override
+    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+        maybeThrowWouldBlock(mode);
+        return refusing(store.wholeCursor(part, from, to, count, ReadOptions.DISK), mode);
+    }
+
+    private RowCursor refusing(RowCursor cursor, ReadOptions mode) {
         openCursors.incrementAndGet();
         return new RowCursor() {
             @Override

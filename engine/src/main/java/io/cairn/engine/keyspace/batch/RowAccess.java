@@ -1,6 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
@@ -180,21 +181,36 @@ public final class RowAccess {
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
         RowStore store = access.keyspace().store();
         ReadOptions options = access.readOptions(mode.isQuiet());
+        return merged(family, from, to, (low, high, isLimited) -> store.cursor(family, low, high, options));
+    }
+
+    /** Like {@link #cursor}, for a command that reads most of a collection of {@code count} elements. */
+    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count) {
+        RowStore store = access.keyspace().store();
+        ReadOptions options = access.readOptions(mode.isQuiet());
+        return merged(
+                part.family(),
+                from,
+                to,
+                (low, high, isLimited) -> store.wholeCursor(part, low, high == null ? to : high, count, options));
+    }
+
+    private RowCursor merged(Family family, byte[] from, byte @Nullable [] to, GapCursor.Opener stored) {
         NewerRows own = switch (family) {
             case META -> metas.isEmpty() ? null : metas;
             case EXPIRES -> null;
-            default -> rows.of(family).isEmpty() && !rows.isSpilled() ? null : rows.of(family);
+            default -> rows.of(family).mayHave(from, to) || rows.isSpilled() ? rows.of(family) : null;
         };
         RowCursor seen = own == null
-                ? store.cursor(family, from, to, options)
+                ? stored.open(from, to, false)
                 : GapCursor.merged(
                         () -> own,
                         (low, high, isLimited) ->
-                                rows.withSpilled(store.cursor(family, low, high, options), family, low, high),
+                                rows.withSpilled(stored.open(low, high, isLimited), family, low, high),
                         gaps(family),
                         from,
                         to,
-                        options.mayWait());
+                        access.readOptions().mayWait());
         return access.mayWaitForDisk() ? seen : new CountedCursor(seen, needs::countRow);
     }
 

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.Spill;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,6 +47,7 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     private int[] slots = new int[2 * INITIAL];
     private int[] undoPositions = new int[INITIAL];
     private int[] storedBytes = NO_LENGTHS; // of the rows that are replaced, while the live size is tracked
+    private final BitSet versions = new BitSet(); // the lowest byte of each changed version
     private int puts;
     private int cursors;
     private @Nullable TreeMap<byte[], byte[]> ordered;
@@ -59,6 +61,11 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
 
     boolean isEmpty() {
         return changes.isEmpty();
+    }
+
+    /** Returns false if no row in a range has been changed, which is usually known for a range within one version. */
+    boolean mayHave(byte[] from, byte @Nullable [] to) {
+        return !isEmpty() && (RowRange.version(from, to) < 0 || versions.get(from[Long.BYTES - 1] & 0xFF));
     }
 
     /**
@@ -151,6 +158,9 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
             slot = slot(hash, key);
         }
         changes.add(hash, 0, key, value);
+        if (key.length >= Long.BYTES) {
+            versions.set(key[Long.BYTES - 1] & 0xFF);
+        }
         slots[slot] = entry + 1;
         if (isNew) {
             changes.lastIsNew();
@@ -318,6 +328,7 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
     }
 
     void clear() {
+        versions.clear();
         ordered = null;
         inOrder = 0;
         cursors = 0;

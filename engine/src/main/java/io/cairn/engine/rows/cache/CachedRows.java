@@ -4,8 +4,9 @@ import io.cairn.engine.rows.MemoryPool;
 import java.util.Map;
 
 /**
- * The off-heap row cache. It consists of a {@link RowCache} for each kind of rows, the {@link RowRing} that holds the
- * records of all kinds, and the {@link CacheSizer} that fits the ring into the memory pool.
+ * The off-heap row cache. It consists of a {@link RowCache} for each kind of rows, the {@link CollectionCache},
+ * the {@link RowRing} that holds the records of all kinds, and the {@link CacheSizer} that fits the ring into the
+ * memory pool.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,6 +22,7 @@ public final class CachedRows implements AutoCloseable {
     private final CacheSizer sizer;
     private final ValueAdmission values = new ValueAdmission();
     private final RowCache[] caches = new RowCache[KINDS.length];
+    private final CollectionCache collections;
 
     /** Creates a cache that grows to {@code maxBytes}, as far as the pool has room. */
     public static CachedRows open(long maxBytes, MemoryPool pool) {
@@ -32,7 +34,8 @@ public final class CachedRows implements AutoCloseable {
     CachedRows(long maxBytes, CacheMemory memory, MemoryPool pool) {
         this.maxBytes = maxBytes;
         this.memory = memory;
-        this.ring = new RowRing(memory, KINDS.length);
+        this.ring = new RowRing(memory, CollectionCache.KIND + 1);
+        this.collections = new CollectionCache(ring);
         for (RowCache.Kind kind : KINDS) {
             caches[kind.ordinal()] = new RowCache(kind, ring, values);
         }
@@ -42,6 +45,11 @@ public final class CachedRows implements AutoCloseable {
     /** The cache of one kind of rows. */
     public RowCache of(RowCache.Kind kind) {
         return caches[kind.ordinal()];
+    }
+
+    /** The cache of whole collections. */
+    public CollectionCache collections() {
+        return collections;
     }
 
     /** The memory that the cache holds. */
@@ -86,8 +94,11 @@ public final class CachedRows implements AutoCloseable {
     /** The rows that were read since the last sweep. It takes no lock, so it misses some of those that change. */
     public HotRows hotRows() {
         HotRows hot = new HotRows(rowCount());
-        ring.index.forEachReferenced(position ->
-                ring.log().identify(position, (kind, hash) -> hot.add(KINDS[kind], hash)));
+        ring.index.forEachReferenced(position -> ring.log().identify(position, (kind, hash) -> {
+            if (kind != CollectionCache.KIND) {
+                hot.add(KINDS[kind], hash);
+            }
+        }));
         return hot;
     }
 
@@ -105,6 +116,7 @@ public final class CachedRows implements AutoCloseable {
         for (RowCache cache : caches) {
             cache.stats(stats, capacityBytes());
         }
+        collections.stats(stats, capacityBytes());
     }
 
     /** Leaves the pool. The cache can still be used. */

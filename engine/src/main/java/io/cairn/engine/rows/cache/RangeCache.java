@@ -5,6 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * algorithm: a range that was used since the last sweep gets a second chance.
  *
  * <p>Rejected alternatives: sharing one cursor among the commands of a batch; storing the lowest members in one row,
- * which helps only one command; decoding small collections as a whole.
+ * which helps only one command.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -77,7 +78,7 @@ public final class RangeCache implements CommitListener {
     @Nullable
     public RangeCursor cursor(
             Family family, byte[] from, byte @Nullable [] to, boolean fillsCache, RangeCursor.Source source) {
-        long version = version(from, to);
+        long version = RowRange.version(from, to);
         if (version < 0 || to == null) {
             return null;
         }
@@ -94,7 +95,7 @@ public final class RangeCache implements CommitListener {
             int wanted,
             RandomGenerator random,
             RangeCursor.Source source) {
-        long version = version(from, to);
+        long version = RowRange.version(from, to);
         if (version < 0) {
             return List.of();
         }
@@ -134,16 +135,6 @@ public final class RangeCache implements CommitListener {
                 places.length,
                 i -> blockOf.apply(i).key((int) places[i]),
                 i -> blockOf.apply(i).value((int) places[i]));
-    }
-
-    /** The version that all rows of a range share, or -1 if the range spans several. */
-    private static long version(byte[] from, byte @Nullable [] to) {
-        if (to == null || from.length < VERSION_BYTES || to.length < VERSION_BYTES) {
-            return -1;
-        }
-        long version = version(from);
-        long end = version(to);
-        return end == version || (end == version + 1 && to.length == VERSION_BYTES) ? version : -1;
     }
 
     void hit() {

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -139,6 +141,42 @@ final class RowLog {
     }
 
     /**
+     * Like {@link #read}, but returns what {@code reader} extracts from the row, which must exist. The reader may see
+     * arbitrary bytes, in which case its result is discarded.
+     */
+    byte[] readInPlace(
+            long position, int kind, int hash, int namespace, byte[] key, Function<ByteBuffer, byte[]> reader) {
+        ByteBuffer segment = segmentOrNull(position);
+        if (segment == null) {
+            return TORN;
+        }
+        int at = offset(position);
+        int version = (int) INT.getAcquire(segment, at);
+        if ((version & 1) != 0) {
+            return TORN;
+        }
+        try {
+            byte[] result = isFor(segment, at, kind, hash, namespace, key) ? reader.apply(row(segment, at)) : OTHER;
+            return isTorn(segment, at, version, position) ? TORN : result;
+        } catch (IndexOutOfBoundsException e) {
+            if (isTorn(segment, at, version, position)) {
+                return TORN;
+            }
+            throw e;
+        }
+    }
+
+    private static ByteBuffer row(ByteBuffer segment, int at) {
+        int keyLength = (short) SHORT.get(segment, at + KEY_LENGTH_AT);
+        return segment.slice(at + HEADER_BYTES + keyLength, (short) SHORT.get(segment, at + ROW_LENGTH_AT));
+    }
+
+    /** A view of an existing row for the writer, which may change it only within {@link #edit}. */
+    ByteBuffer row(long position) {
+        return row(segment(position), offset(position));
+    }
+
+    /**
      * Returns the row at a position if it belongs to a collection version; null if it does not or changed during the
      * read.
      */
@@ -255,6 +293,18 @@ final class RowLog {
         put(segment, at, key.length, row);
         INT.setRelease(segment, at, version + 2);
         return true;
+    }
+
+    /** Runs a change of a {@link #row} that readers must not see in part, and returns its result. */
+    boolean edit(long position, BooleanSupplier change) {
+        ByteBuffer segment = segment(position);
+        int at = offset(position);
+        int version = (int) INT.get(segment, at);
+        INT.setOpaque(segment, at, version + 1);
+        VarHandle.storeStoreFence();
+        boolean result = change.getAsBoolean();
+        INT.setRelease(segment, at, version + 2);
+        return result;
     }
 
     private static void put(ByteBuffer segment, int at, int keyLength, byte @Nullable [] row) {

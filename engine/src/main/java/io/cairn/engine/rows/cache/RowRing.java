@@ -8,7 +8,7 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of the row cache. Keys, elements and index nodes share one {@link RowLog}, one {@link RowIndex} and one
+ * The records of the row cache. Keys, elements, index nodes and whole collections share one {@link RowLog}, one {@link RowIndex} and one
  * eviction order, so the memory goes to whichever rows are read. The {@link Owner} of each kind keeps its records
  * consistent with the store.
  *
@@ -26,6 +26,9 @@ final class RowRing {
     /** While sweeps find only hot rows, the cache declines one new row per this many, which bounds the work per row. */
     private static final int SWEPT_PER_DECLINED = 32;
 
+    /** The most segments that {@link #makeRoom} sweeps, which bounds the time for which it holds the lock. */
+    private static final int FORCED_SWEEPS_MAX = 4;
+
     /** After this many rows, a purge continues only while one in {@link #PURGE_SHARE} was of a dropped version. */
     private static final int PURGE_SAMPLE = 64;
 
@@ -34,13 +37,15 @@ final class RowRing {
     /** The cache of one kind of records, which is called under the lock. */
     interface Owner {
         /** Whether a record belongs to a dropped namespace or version. */
-        boolean hasEnded(RowLog log, long position);
+        default boolean hasEnded(RowLog log, long position) {
+            return false;
+        }
 
         /** Called before a record is evicted. */
-        void evicting(RowLog log, long position);
+        default void evicting(RowLog log, long position) {}
 
         /** Called when no record lies before a position any more. */
-        void swept(long oldest);
+        default void swept(long oldest) {}
 
         /** Called before all records are removed. */
         void clearing();
@@ -220,6 +225,18 @@ final class RowRing {
     }
 
     // ---- eviction
+
+    /**
+     * Sweeps for a record even while the cache declines new rows, and returns whether there is room. It is for records
+     * that take longer to read again than a sweep takes.
+     */
+    boolean makeRoom(int size) {
+        for (int sweeps = 0; sweeps < FORCED_SWEEPS_MAX && !isHeld && !log.hasSpace(size); sweeps++) {
+            toDecline = 0;
+            reserve(size);
+        }
+        return log.hasSpace(size);
+    }
 
     private boolean reserve(int size) {
         if (log.hasSpace(size)) {

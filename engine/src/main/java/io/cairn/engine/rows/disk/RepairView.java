@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
@@ -8,10 +9,12 @@ import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanPool;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
+import io.cairn.engine.rows.cache.CollectionCache;
 import io.cairn.engine.rows.cache.HeldRows;
 import io.cairn.engine.rows.cache.RangeCache;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -34,6 +37,7 @@ final class RepairView implements RowView {
     private final ScanPool scanPool;
     private final WriteBuffer buffer;
     private final @Nullable HeldRows held;
+    private final @Nullable CollectionCache collections;
     private final @Nullable RangeCache ranges;
 
     RepairView(
@@ -47,6 +51,7 @@ final class RepairView implements RowView {
         this.scanPool = ScanThreads.poolOf(database);
         this.buffer = buffer;
         this.held = cached == null ? null : cached.hold(HeapLimit.REPAIR_INDEX.bytes());
+        this.collections = cached == null ? null : cached.collections();
         this.ranges = ranges;
         holdOthers(true);
     }
@@ -70,12 +75,28 @@ final class RepairView implements RowView {
 
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        return store.cursor(family, from, to, mode);
+        RowCursor whole = cachedWhole(family, from, to);
+        return whole == null ? store.cursor(family, from, to, mode) : whole;
+    }
+
+    private @Nullable RowCursor cachedWhole(Family family, byte[] from, byte @Nullable [] to) {
+        if (collections == null || to == null || RowRange.version(from, to) < 0) {
+            return null;
+        }
+        return switch (family) {
+            case ROWS -> collections.cursor(CollectionPart.ELEMENTS, from, to, 0, null);
+            case SCORES -> collections.cursor(CollectionPart.SCORES, from, to, 0, null);
+            default -> null;
+        };
     }
 
     /** A range of ROWS must lie within one collection. */
     @Override
     public RowCursor readableRows(Family family, byte[] from, byte[] to, Consumer<byte[]> unreadable) {
+        RowCursor whole = cachedWhole(family, from, to);
+        if (whole != null) {
+            return whole;
+        }
         Consumer<byte[]> notInFiles = key -> {
             if (!isBuffered(family, key) && !(family == Family.META && held != null && held.has(key))) {
                 unreadable.accept(key);

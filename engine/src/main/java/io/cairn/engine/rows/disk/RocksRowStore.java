@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
@@ -272,6 +273,11 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
         return reader.cursor(family, from, to, mode);
+    }
+
+    @Override
+    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+        return reader.wholeCursor(part, from, to, count, mode);
     }
 
     @Override

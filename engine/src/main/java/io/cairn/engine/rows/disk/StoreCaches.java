@@ -12,6 +12,7 @@ import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.CachedRows;
+import io.cairn.engine.rows.cache.CollectionCache;
 import io.cairn.engine.rows.cache.CommitListener;
 import io.cairn.engine.rows.cache.RandomKeys;
 import io.cairn.engine.rows.cache.RangeCache;
@@ -56,6 +57,7 @@ final class StoreCaches {
     private final @Nullable RowCache metas;
     private final @Nullable RowCache elements;
     private final @Nullable RowCache nodes;
+    private final @Nullable CollectionCache collections;
     private final @Nullable RangeCache ranges;
     private final RandomKeys randomKeys = new RandomKeys();
 
@@ -82,6 +84,7 @@ final class StoreCaches {
         this.metas = rows == null ? null : rows.of(RowCache.Kind.METAS);
         this.elements = rows == null ? null : rows.of(RowCache.Kind.ELEMENTS);
         this.nodes = rows == null ? null : rows.of(RowCache.Kind.NODES);
+        this.collections = rows == null ? null : rows.collections();
         long rangeBytes = Math.min(cacheBytes / RANGES_SHARE, HeapLimit.RANGE_CACHE.bytes());
         this.ranges = cacheBytes > 0 ? new RangeCache(rangeBytes) : null;
         Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
@@ -91,7 +94,7 @@ final class StoreCaches {
                 new WarmupPace(database, isDispensable, () -> refillYields.getAsBoolean()));
         this.refill = rows == null ? null : new CacheRefill(database, compression, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
-        this.rowCaches = present(metas, elements, nodes);
+        this.rowCaches = present(metas, collections, elements, nodes);
     }
 
     private static CommitListener[] present(@Nullable CommitListener... listeners) {
@@ -113,6 +116,12 @@ final class StoreCaches {
             case SCORES -> nodes;
             case SYSTEM, EXPIRES, VALUES -> null;
         };
+    }
+
+    /** Returns the cache of whole collections, or null if it is disabled. */
+    @Nullable
+    CollectionCache collections() {
+        return collections;
     }
 
     /** Returns the range cache, or null if it is disabled. */
@@ -158,9 +167,7 @@ final class StoreCaches {
                     add(spill, family, changes.key(), changes.value(), part);
                 }
                 randomKeys.committed(part);
-                if (cache != null) {
-                    cache.committed(part);
-                }
+                updateRowCache(part);
             }
         } catch (RuntimeException | Error e) {
             if (cache != null) {

@@ -56,10 +56,15 @@ final class StoredRows {
 
     /** Opens a cursor over the write buffer and RocksDB. */
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        return cursor(family, from, to, mode, 0);
+    }
+
+    /** Opens a cursor that reads up to {@code readAheadBytes} of the range whenever it misses a block. */
+    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, int readAheadBytes) {
         return GapCursor.merged(
                 () -> buffer.pin(family),
-                (low, high, isLimited) ->
-                        database.cursor(family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0),
+                (low, high, isLimited) -> database.cursor(
+                        family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0, readAheadBytes),
                 gaps.apply(family),
                 from,
                 to,

@@ -520,11 +520,17 @@ public final class RocksDatabase {
 
     /** Opens a cursor with a limit on skipped tombstones; see {@link RocksCursor}. */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
+        return cursor(family, from, to, mode, skippedMax, 0);
+    }
+
+    /** Also sets how far the cursor reads ahead; see {@link RocksCursor}. */
+    public RowCursor cursor(
+            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax, int readAheadBytes) {
         if (lacks(family)) {
             return cursor(Family.SYSTEM, INTERNAL_ROWS, INTERNAL_ROWS, mode, skippedMax); // an empty range
         }
         byte[] end = to == null && family == Family.SYSTEM ? INTERNAL_ROWS : to;
-        return new FallbackCursor(iterator(family, from, end, mode, skippedMax), () -> {
+        return new FallbackCursor(iterator(family, from, end, mode, skippedMax, readAheadBytes), () -> {
             if (!mode.mayWait()) {
                 throw WouldBlockException.INSTANCE;
             }
@@ -538,10 +544,12 @@ public final class RocksDatabase {
         return new FileMergeCursor(this, family, from, to, unreadable, pool);
     }
 
-    private RocksCursor iterator(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
+    private RocksCursor iterator(
+            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax, int readAheadBytes) {
         int stripe = gate.enter();
         try {
-            RocksCursor cursor = new RocksCursor(this, handles[family.ordinal()], from, to, mode, skippedMax);
+            RocksCursor cursor =
+                    new RocksCursor(this, handles[family.ordinal()], from, to, mode, skippedMax, readAheadBytes);
             cursors.add(cursor);
             return cursor;
         } finally {
@@ -557,7 +565,7 @@ public final class RocksDatabase {
         byte[] middle = from;
         boolean half = false;
         long seen = 0;
-        try (RocksCursor cursor = iterator(family, low, high, ReadOptions.DISK, 0)) {
+        try (RocksCursor cursor = iterator(family, low, high, ReadOptions.DISK, 0, 0)) {
             if (backward) {
                 cursor.seekToLast();
             } else {

@@ -1,7 +1,9 @@
 package io.cairn.engine.types.element;
 
+import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.RowCursor;
 import java.util.List;
 import java.util.function.Predicate;
@@ -59,12 +61,13 @@ public abstract sealed class ElementCursor implements AutoCloseable {
 
     /** A cursor over a collection in rows. */
     public static ElementCursor rows(CommandBatch batch, byte[] row) {
-        return new OverRows(ElementRows.cursor(batch, row), true);
+        return new OverRows(ElementRows.wholeCursor(batch, row, CollectionPart.ELEMENTS), true);
     }
 
     /** A cursor over the members of a collection in rows, without their values. */
     public static ElementCursor members(CommandBatch batch, byte[] row) {
-        return new OverRows(ElementRows.cursor(batch, row), false);
+        CollectionPart part = MetaRow.type(row) == ValueType.HASH ? CollectionPart.NAMES : CollectionPart.ELEMENTS;
+        return new OverRows(ElementRows.wholeCursor(batch, row, part), false);
     }
 
     private static final class OverPacked extends ElementCursor {

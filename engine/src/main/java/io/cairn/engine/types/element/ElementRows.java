@@ -4,6 +4,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import java.lang.invoke.MethodHandles;
@@ -144,6 +145,12 @@ public final class ElementRows {
     public static RowCursor cursor(CommandBatch batch, byte[] meta) {
         long version = MetaRow.version(meta);
         return batch.rows().cursor(Family.ROWS, bound(version, 0), end(version));
+    }
+
+    /** Like {@link #cursor}, for a caller that reads most of the elements. */
+    public static RowCursor wholeCursor(CommandBatch batch, byte[] meta, CollectionPart part) {
+        long version = MetaRow.version(meta);
+        return batch.rows().wholeCursor(part, bound(version, 0), end(version), count(meta));
     }
 
     /**

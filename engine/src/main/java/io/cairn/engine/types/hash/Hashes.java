@@ -106,6 +106,16 @@ public final class Hashes {
         return ElementCursor.timed(row, batch.mode().expiryClockMillis());
     }
 
+    /** Like {@link #cursor}, for callers that do not need the values. */
+    public static ElementCursor names(CommandBatch batch, byte[] row) {
+        if (!MetaRow.inRows(row) || FieldOrder.isIn(row)) {
+            return cursor(batch, row);
+        }
+        return hides(batch, row)
+                ? ElementCursor.without(expired(batch, row), ElementCursor.members(batch, row))
+                : ElementCursor.members(batch, row);
+    }
+
     /** A cursor over all fields, including expired ones. */
     public static ElementCursor cursorOverAll(CommandBatch batch, byte[] row) {
         return MetaRow.inRows(row) ? cursorOverRows(batch, row) : cursorOverPacked(row);

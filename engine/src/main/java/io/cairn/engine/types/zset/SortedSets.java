@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
+import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -95,7 +96,10 @@ public final class SortedSets {
             return ScoredCursor.packed(new PackedScores(row), (int) from, (int) to + 1, reverse);
         }
         long start = reverse ? to : from;
-        RowCursor rows = members(batch, row);
+        SortedSetMeta ends = new SortedSetMeta(row);
+        RowCursor rows = to - from >= size(row) / 2
+                ? batch.rows().wholeCursor(CollectionPart.SCORES, ends.from(), ends.to(), size(row))
+                : ends.members(batch);
         try {
             seekToRank(batch, row, rows, start);
         } catch (RuntimeException e) {

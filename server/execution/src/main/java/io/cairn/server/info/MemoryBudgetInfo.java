@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * <p><i>Thread-safe.</i>
  */
 public final class MemoryBudgetInfo {
-    private static final String[] ROW_CACHES = {"row_cache", "element_cache", "index_cache"};
+    private static final String[] ROW_CACHES = {"row_cache", "element_cache", "index_cache", "collection_cache"};
 
     private final MemoryBudget budget;
     private final Supplier<Map<String, Long>> rows;

@@ -20,6 +20,7 @@ final class CairnMetrics {
             "row", "rows_row_cache_",
             "element", "rows_element_cache_",
             "index", "rows_index_cache_",
+            "collection", "rows_collection_cache_",
             "range", "rows_range_cache_",
             "block", "rows_block_cache_");
     private static final Map<String, String> DECISIONS = Map.of(

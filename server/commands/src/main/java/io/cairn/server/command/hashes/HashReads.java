@@ -78,7 +78,7 @@ final class HashReads {
         }
         Parts found = call.parts(Hashes.count(row) * (fields && values ? 2 : 1));
         call.batch().countScan(call.db(), call.arg(1), row);
-        try (ElementCursor cursor = Hashes.cursor(call.batch(), row)) {
+        try (ElementCursor cursor = values ? Hashes.cursor(call.batch(), row) : Hashes.names(call.batch(), row)) {
             while (cursor.next()) {
                 Element element = cursor.element();
                 if (fields) {

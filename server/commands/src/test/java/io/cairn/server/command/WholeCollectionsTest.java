@@ -1,0 +1,66 @@
+package io.cairn.server.command;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.rows.disk.RocksRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.server.differential.Node;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Random;
+import java.util.function.LongSupplier;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A medium collection is read from RocksDB once, however often it is changed and read again. */
+class WholeCollectionsTest extends CommandScript {
+    private RowStore store;
+
+    @Override
+    protected Node openNode(Path data, LongSupplier wallMillis) throws IOException {
+        store = RocksRowStore.open(directory.resolve("rows"), RocksOptions.small());
+        return new Node(store, data, wallMillis, new Random(1));
+    }
+
+    @ParameterizedTest(name = "{1}")
+    @CsvSource({
+        "HSET key f# TEXT, HGETALL key,     HDEL key f7,    100",
+        "HSET key f# TEXT, HKEYS key,       HDEL key f7,    4000",
+        "SADD key #TEXT,   SMEMBERS key,    SREM key 7TEXT, 100",
+        "ZADD key # #TEXT, ZRANGE key 0 -1, ZREM key 7TEXT, 100"
+    })
+    void staysCachedAndCurrent(String addition, String read, String removal, int textBytes) {
+        String text = "x".repeat(textBytes);
+        add(addition.replace("TEXT", text), 0, 100);
+        Object first = call(read);
+
+        call(removal.replace("TEXT", text));
+        add(addition.replace("TEXT", text), 100, 120);
+        Object changed = call(read);
+        assertNotEquals(first, changed);
+        assertEquals(1, store.stats().get("collection_cache_misses"));
+        assertEquals(1, store.stats().get("collection_cache_rows"));
+
+        call("COPY key copy");
+        node.commit();
+        assertEquals(changed, call(read.replace(" key", " copy")));
+
+        CommittableBatch batch = node.batch();
+        batch.exclusively(START, batch.whole()::flushAll);
+        assertEquals(List.of(), call(read));
+        add(addition.replace("TEXT", text), 0, 100);
+        assertEquals(first, call(read));
+    }
+
+    private void add(String command, int from, int to) {
+        for (int i = from; i < to; i++) {
+            call(command.replace("#", Integer.toString(i)));
+        }
+        node.commit();
+        store.flush();
+    }
+}
