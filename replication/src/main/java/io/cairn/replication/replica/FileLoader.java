@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.openjdk.jcstress.annotations.Outcome;
 
 /**
  * Writes the files of a primary's checkpoint into a new generation. One snapshot thread verifies and syncs the complete

@@ -17,7 +17,6 @@ import java.util.Deque;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
-import org.openjdk.jcstress.annotations.Outcome;
 
 /**
  * Appends RDB data to a {@link ChunkSpool}, and loads its segments. Segments are decoded in parallel and committed in
