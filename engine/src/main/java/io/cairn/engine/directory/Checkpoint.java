@@ -11,6 +11,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
+import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.platform.files.LocalFiles;
@@ -112,6 +113,11 @@ public final class Checkpoint implements Closeable {
         if (name.endsWith(".sst") || name.endsWith(".blob")) {
             FileChecksums.verify(file, name, isDirect);
         }
+    }
+
+    /** See {@link RocksCheckpoint#hasUnexpectedBlobHeader}. */
+    public boolean hasUnexpectedBlobHeader() throws IOException {
+        return view instanceof RocksCheckpoint rocks && rocks.hasUnexpectedBlobHeader();
     }
 
     /** Releases the WAL pin early, because no consumer will continue from this checkpoint's offset. */
@@ -227,8 +233,7 @@ public final class Checkpoint implements Closeable {
         if (view.scanPool() == null) {
             return scan(fromSpace, fromKey);
         }
-        DeferredKeys deferred =
-                new DeferredKeys(view, state.hasSlots(), quota, path.resolveSibling(""), () -> report(listener));
+        DeferredKeys deferred = new DeferredKeys(view, state, quota, path.resolveSibling(""), () -> report(listener));
         return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned, deferred);
     }
 

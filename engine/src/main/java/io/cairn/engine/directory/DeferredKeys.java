@@ -1,6 +1,7 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.SequentialValues;
@@ -36,6 +37,7 @@ final class DeferredKeys implements AutoCloseable {
 
     private final RowView view;
     private final boolean hasSlots;
+    private final long allKeys;
     private final SortQuota quota;
     private final Runnable onProgress;
     private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.SNAPSHOT_SORT);
@@ -46,9 +48,10 @@ final class DeferredKeys implements AutoCloseable {
     private @Nullable SequentialValues values;
 
     /** @param onProgress runs often during work that yields no key, and may throw to abort it */
-    DeferredKeys(RowView view, boolean hasSlots, SortQuota quota, Path directory, Runnable onProgress) {
+    DeferredKeys(RowView view, AppliedState state, SortQuota quota, Path directory, Runnable onProgress) {
         this.view = view;
-        this.hasSlots = hasSlots;
+        this.hasSlots = state.hasSlots();
+        this.allKeys = state.allKeys();
         this.quota = quota;
         this.onProgress = onProgress;
         this.sort = new ExternalSort(directory, heap.limitBytes(), onProgress);
@@ -71,7 +74,7 @@ final class DeferredKeys implements AutoCloseable {
         }
         byte[] name = MetaKey.name(key.metaKey());
         int length = HEADER_BYTES + name.length + key.row().length;
-        if (length > MAX_RECORD_BYTES) {
+        if (length > MAX_RECORD_BYTES || quota.exempts(key.space(), name, allKeys)) {
             return false;
         }
         offeredBytes += Integer.BYTES + length;

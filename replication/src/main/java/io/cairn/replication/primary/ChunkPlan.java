@@ -5,6 +5,7 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.SortQuota;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ChunkedSnapshot;
+import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -20,19 +21,25 @@ record ChunkPlan(
         @Nullable SortQuota sort,
         @Nullable String profile,
         @Nullable String obstacle) {
-    /** Chooses the fastest content that a replica accepts. */
-    static ChunkPlan choose(Engine engine, Checkpoint checkpoint, ReplicaHello hello) {
+    /**
+     * Chooses the fastest content that a replica accepts.
+     *
+     * @param hasReadFailed whether a file could not be read in the last transfer to this replica
+     */
+    static ChunkPlan choose(Engine engine, Checkpoint checkpoint, ReplicaHello hello, boolean hasReadFailed)
+            throws IOException {
         if (!acceptsVersions(hello)) {
             return new ChunkPlan(ChunkedSnapshot.Content.KEYS, null, null, null);
         }
         String profile = hello.storeProfile();
-        String obstacle = profile == null ? null : obstacleToFiles(engine, checkpoint, profile);
+        String obstacle = profile == null ? null : obstacleToFiles(engine, checkpoint, profile, hasReadFailed);
         return profile != null && obstacle == null
                 ? new ChunkPlan(ChunkedSnapshot.Content.FILES, null, profile, null)
                 : new ChunkPlan(ChunkedSnapshot.Content.VERSIONS, engine.sortQuota(false), null, obstacle);
     }
 
-    private static @Nullable String obstacleToFiles(Engine engine, Checkpoint checkpoint, String profile) {
+    private static @Nullable String obstacleToFiles(
+            Engine engine, Checkpoint checkpoint, String profile, boolean hasReadFailed) throws IOException {
         String difference = engine.profile().difference(profile);
         if (difference != null) {
             return "different_" + difference;
@@ -42,6 +49,12 @@ record ChunkPlan(
         }
         if (!engine.keyspace().corruption().files().isEmpty()) {
             return "corrupt_primary";
+        }
+        if (hasReadFailed) {
+            return "unreadable_file";
+        }
+        if (checkpoint.hasUnexpectedBlobHeader()) {
+            return "blob_header";
         }
         // RDB data omits these keys, which the primary has yet to delete.
         return checkpoint.state().imports().lost().isEmpty() ? null : "lost_slots";

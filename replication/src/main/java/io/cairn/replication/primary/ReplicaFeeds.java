@@ -17,6 +17,7 @@ import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.snapshot.chunk.ChunkPosition;
+import io.cairn.snapshot.chunk.FileReadAhead;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Pin;
@@ -31,6 +32,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -71,6 +74,7 @@ public final class ReplicaFeeds {
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
+    private final Set<String> failedFileReads = ConcurrentHashMap.newKeySet(); // by replica, until its next transfer
     private final TypeSupport typeSupport = new TypeSupport();
     private final StreamMessages messages = new StreamMessages();
     private final LongAdder sentBytes = new LongAdder();
@@ -450,7 +454,8 @@ public final class ReplicaFeeds {
         try {
             lease = resumed != null ? resumed : acquire(feed, isPsync);
             if (resumed == null && lease.token() != null) {
-                lease.plan(ChunkPlan.choose(engine, lease.checkpoint(), feed.hello()));
+                lease.plan(ChunkPlan.choose(
+                        engine, lease.checkpoint(), feed.hello(), failedFileReads.remove(feed.name())));
             }
             long offset = lease.checkpoint().state().offset();
             output = new SnapshotOutput(
@@ -461,6 +466,9 @@ public final class ReplicaFeeds {
             send(feed, lease, sender, isPsync, reason);
         } catch (IOException | RuntimeException | Error e) {
             LOG.warn("cannot send snapshot replica={} reason=\"{}\"", feed.name(), e.toString());
+            if (e instanceof FileReadAhead.ReadException) {
+                failedFileReads.add(feed.name());
+            }
             // A closed connection has suspended the lease already. A checkpoint that cannot be read is not retained.
             SharedCheckpoints.Lease unusable = output != null && output.hasTimedOut() ? null : lease;
             feed.peer().execute(() -> {

@@ -11,7 +11,7 @@ import io.cairn.snapshot.CheckpointKeys;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.ChunkSource;
-import io.cairn.snapshot.chunk.FileChunkSource;
+import io.cairn.snapshot.chunk.FileReadAhead;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOrigin;
@@ -140,7 +140,7 @@ final class SnapshotSender {
                 token, state.streamDb(), rows, state.hasSlots(), reason.code(), chosen.content(), chosen.obstacle());
         output.send(text(line.encode() + "\r\n"), !start.isEnd());
         if (chosen.content() == ChunkedSnapshot.Content.FILES) {
-            try (FileChunkSource source = new FileChunkSource(StoreFiles.of(checkpoint), start)) {
+            try (FileReadAhead source = FileReadAhead.start(StoreFiles.of(checkpoint), start, threads)) {
                 sendAll(source::next);
             }
             return;

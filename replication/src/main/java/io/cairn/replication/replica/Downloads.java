@@ -126,7 +126,7 @@ final class Downloads {
         if (!snapshot.reason().equals(ChunkedSnapshot.RESUMED)) {
             startOver(snapshot.reason());
             if (snapshot.hasFiles()) {
-                space.require(snapshot.rows());
+                space.requireFiles(0, snapshot.rows());
                 LOG.info("full resync copies the primary's files bytes={}", snapshot.rows());
             } else {
                 logFallback(Objects.requireNonNullElse(snapshot.obstacle(), "different_release"));
@@ -142,6 +142,11 @@ final class Downloads {
                 || download.content() != snapshot.content()) {
             discard();
             throw new IOException("primary resumed a snapshot that this node does not have");
+        }
+        if (!snapshot.hasFiles()) {
+            logFallback("resumed");
+        } else if (!download.isComplete()) {
+            space.requireFiles(download.done(), snapshot.rows());
         }
         download.attach(events);
         space.resumed(download.diskBytes());

@@ -8,8 +8,8 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.chunk.FileChunkWriter;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +23,9 @@ final class FileLoader implements ChunkTarget {
     /** The complete files that may wait, so that their verification still finds them in the page cache. */
     private static final long MAX_WAITING_BYTES = 96 << 20;
 
+    /** Recording a position takes three syncs, so it waits for this many bytes, or for an eighth of all. */
+    private static final long RECORD_BYTES = 128 << 20;
+
     /** @param file null at the end of the snapshot */
     private record Received(@Nullable Path file, ChunkPosition end) {}
 
@@ -31,9 +34,10 @@ final class FileLoader implements ChunkTarget {
     private final Outcome outcome;
     private final FileChunkWriter writer;
     private final StagingTasks tasks;
-    private final List<Received> waiting = new ArrayList<>(); // guarded by this
+    private final Deque<Received> waiting = new ArrayDeque<>(); // guarded by this
     private boolean isCommitting; // guarded by this
     private volatile long committedBytes;
+    private volatile long recordedBytes;
 
     FileLoader(LinkContext context, Staging staging, ResyncNote note, ChunkPosition start, Outcome outcome) {
         this.staging = staging;
@@ -43,6 +47,7 @@ final class FileLoader implements ChunkTarget {
                 new FileChunkWriter(staging.rowsDirectory(), note.snapshot().rows(), start);
         this.tasks = new StagingTasks(context.snapshots(), staging, outcome::failed);
         this.committedBytes = start.rows();
+        this.recordedBytes = start.rows();
     }
 
     @Override
@@ -78,29 +83,25 @@ final class FileLoader implements ChunkTarget {
 
     @Override
     public synchronized boolean isBehind() {
-        return !waiting.isEmpty() && waiting.get(waiting.size() - 1).end().rows() - committedBytes > MAX_WAITING_BYTES;
+        return !waiting.isEmpty() && waiting.getLast().end().rows() - committedBytes > MAX_WAITING_BYTES;
     }
 
-    private synchronized List<Received> takeWaiting() {
-        List<Received> all = List.copyOf(waiting);
-        waiting.clear();
-        isCommitting = !all.isEmpty();
-        return all;
+    private synchronized @Nullable Received nextWaiting() {
+        isCommitting = !waiting.isEmpty();
+        return waiting.poll();
     }
 
     private void commitWaiting() throws IOException {
-        for (List<Received> group = takeWaiting(); !group.isEmpty(); group = takeWaiting()) {
-            for (Received received : group) {
-                tasks.requireRunning();
-                Path file = received.file();
-                if (file != null) {
-                    StoreFiles.verify(file);
-                    LocalFiles.sync(file);
-                }
-                committedBytes = received.end().rows();
-                outcome.committed();
+        for (Received received = nextWaiting(); received != null; received = nextWaiting()) {
+            tasks.requireRunning();
+            Path file = received.file();
+            if (file != null) {
+                StoreFiles.verify(file);
+                LocalFiles.sync(file);
             }
-            record(group.get(group.size() - 1).end());
+            committedBytes = received.end().rows();
+            outcome.committed();
+            record(received.end());
         }
     }
 
@@ -110,7 +111,9 @@ final class FileLoader implements ChunkTarget {
             StoreFiles.writeCurrent(staging.rowsDirectory());
             note.record(staging, ResyncNote.LOADED);
             complete();
-        } else {
+        } else if (end.rows() - recordedBytes
+                >= Math.min(RECORD_BYTES, note.snapshot().rows() / 8)) {
+            recordedBytes = end.rows();
             LocalFiles.sync(staging.rowsDirectory());
             note.record(staging, ResyncNote.progress(0, end));
         }

@@ -18,7 +18,7 @@ import java.io.IOException;
  * <p>The applied offset of the new generation is the number of segments that it contains. Before a segment is
  * committed, the progress gets the start positions of that segment and of the next, so it covers both outcomes of a
  * crash. {@code loaded} is recorded after the last segment, before the applied offset becomes the replication offset.
- * A snapshot of files has only segment 0, whose position is after the last file that is verified and durable.
+ * A snapshot of files has only segment 0, before whose position all files are verified and durable.
  *
  * @param layout this node's databases or slots, which must not change during the full resync
  */

@@ -65,6 +65,17 @@ final class SnapshotSpace {
         }
     }
 
+    /** Throws if the files of a snapshot that are still to be received do not fit. */
+    void requireFiles(long receivedBytes, long totalBytes) throws IOException {
+        long restBytes = totalBytes - receivedBytes;
+        initialSpareBytes = spareBytesFor(restBytes);
+        if (initialSpareBytes <= restBytes) {
+            await(initialSpareBytes, Math.max(1, totalBytes));
+            throw new IOException(
+                    "not enough disk space for the primary's files; repl-full-sync-format rdb may need less");
+        }
+    }
+
     /** Counts the space that a resumed transfer has used already as part of what it started with. */
     void resumed(long usedBytes) {
         initialSpareBytes += usedBytes;

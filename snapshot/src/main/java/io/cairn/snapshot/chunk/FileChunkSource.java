@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
  * Produces the {@link StoreFiles} of a checkpoint as chunks, from a position onwards. Each file is like a key in space 0
  * with the file's name, and each byte counts as a row. A chunk has bytes of only one file. Reads bypass the page cache.
  *
- * <p><i>Confined to the sending thread.</i>
+ * <p><i>Confined to the reading thread.</i>
  */
-public final class FileChunkSource implements Closeable {
+final class FileChunkSource implements Closeable {
     static final int SPACE = 0;
     private static final int CHUNK_BYTES = 256 << 10;
 
@@ -33,7 +33,7 @@ public final class FileChunkSource implements Closeable {
      * @param all the files in the order of their names
      * @throws IOException if the position is within a file that is not among them
      */
-    public FileChunkSource(List<Path> all, ChunkPosition start) throws IOException {
+    FileChunkSource(List<Path> all, ChunkPosition start) throws IOException {
         all.stream()
                 .filter(file -> !start.isAfter(SPACE, name(file), Long.MAX_VALUE))
                 .forEach(files::add);
@@ -50,7 +50,7 @@ public final class FileChunkSource implements Closeable {
     }
 
     /** Reads the next chunk. It must not be called after the chunk that ends at {@link ChunkPosition#END}. */
-    public Chunk next() throws IOException {
+    Chunk next() throws IOException {
         ChunkPosition start = position;
         Path path = files.peek();
         if (path == null) {

@@ -1,6 +1,7 @@
 package io.cairn.snapshot.chunk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -64,8 +65,8 @@ class FileChunksTest {
         try (FileChunkWriter writer = new FileChunkWriter(target, bytes, ChunkPosition.START)) {
             writer.recover();
             while (!writer.position().isEnd()) {
-                try (FileChunkSource source = new FileChunkSource(
-                        files, ChunkPosition.parse(writer.position().encode()))) {
+                try (FileReadAhead source = FileReadAhead.start(
+                        files, ChunkPosition.parse(writer.position().encode()), task -> new Thread(task).start())) {
                     Chunk chunk = source.next();
                     Stream.ofNullable(writer.append(chunk, chunk.end(writer.position())))
                             .forEach(copies::add);
@@ -92,9 +93,29 @@ class FileChunksTest {
                 assertThrows(CorruptStoreException.class, () -> StoreFiles.verify(file), file.toString());
             }
             assertEquals(Set.of(".sst", ".blob", "MANIFEST-"), kinds);
-            assertThrows(
-                    IOException.class,
-                    () -> new FileChunkSource(StoreFiles.of(checkpoint), ChunkPosition.parse("0:5:5:30")));
+            try (FileReadAhead source =
+                    FileReadAhead.start(StoreFiles.of(checkpoint), ChunkPosition.parse("0:5:5:30"), Runnable::run)) {
+                assertThrows(IOException.class, source::next);
+            }
+        }
+    }
+
+    @Test
+    void noticesAnyChangeInTheHeaderOfABlobFile() throws IOException {
+        try (Engine primary = primary();
+                Checkpoint checkpoint = primary.checkpoint()) {
+            assertFalse(checkpoint.hasUnexpectedBlobHeader());
+            Path blob = StoreFiles.of(checkpoint).stream()
+                    .filter(file -> file.toString().endsWith(".blob"))
+                    .findAny()
+                    .orElseThrow();
+            byte[] bytes = Files.readAllBytes(blob);
+            for (int at = 0; at < 30; at++) {
+                bytes[at] ^= 1;
+                Files.write(blob, bytes);
+                assertTrue(checkpoint.hasUnexpectedBlobHeader(), "byte " + at);
+                bytes[at] ^= 1;
+            }
         }
     }
 

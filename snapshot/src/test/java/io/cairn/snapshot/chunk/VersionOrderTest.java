@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Tag;
@@ -116,7 +117,10 @@ class VersionOrderTest {
         try (Engine engine = engineWith(keys, nameBytes);
                 Checkpoint checkpoint = engine.checkpoint()) {
             AtomicLong reports = new AtomicLong();
-            assertTrue(streams.equals(sortedNames(checkpoint, UNLIMITED, reports::incrementAndGet)));
+            List<String> sorted = sortedNames(checkpoint, UNLIMITED, reports::incrementAndGet);
+            assertEquals(streams.size() - keys / 1024, sorted.size(), "the first few are exempt");
+            streams.retainAll(Set.copyOf(sorted));
+            assertTrue(streams.equals(sorted));
             assertEquals(3L * streams.size(), reports.get(), "each key is collected, written and merged");
         }
     }
@@ -153,7 +157,8 @@ class VersionOrderTest {
     void resumesAtEveryChunkWhateverTheFreeSpaceIsByThen(int grants) throws IOException {
         AtomicLong checks = new AtomicLong();
         SortQuota quota = new SortQuota(() -> checks.getAndIncrement() == grants ? 0 : UNLIMITED);
-        try (Engine engine = engineWith(KEYS, 2000);
+        int keys = 1100; // one of which is exempt from the sort
+        try (Engine engine = engineWith(keys, 600);
                 Checkpoint checkpoint = engine.checkpoint()) {
             Deque<Chunk> chunks = new ArrayDeque<>();
             List<String> sortedPositions = new ArrayList<>();
@@ -177,7 +182,7 @@ class VersionOrderTest {
             for (Chunk chunk : chunks) {
                 end = chunk.end(end);
             }
-            assertEquals(KEYS + streams.size(), end.rows(), 2, "no key is sent twice");
+            assertEquals(keys + streams.size(), end.rows(), "no key is sent twice");
             new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, chunks::poll)
                     .decode(diff.right(), 16, RdbReadOptions.Heap.UNLIMITED);
             assertEquals(List.of(), diff.differences(3));

@@ -75,6 +75,15 @@ final class BlobFile {
                 && Byte.toUnsignedInt(header.get(COMPRESSION_OFFSET)) <= CompressionType.ZSTD_COMPRESSION.getValue();
     }
 
+    /** Whether a file has exactly the header that RocksDB writes for a column family and a compression. */
+    static boolean hasHeader(Path file, Family family, CompressionType compression) throws IOException {
+        ByteBuffer expected = ByteBuffer.allocate(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+        expected.putInt(MAGIC).putInt(1).putInt(family.id()).put(COMPRESSION_OFFSET, compression.getValue());
+        try (InputStream in = LocalFiles.readUncached(file)) {
+            return read(in, HEADER_BYTES).equals(expected.clear());
+        }
+    }
+
     /** The number of values in a file, and an estimate of their mean size after decompression. */
     record Contents(long count, long meanBytes) {}
 

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.rocksdb.CompressionType;
 
 /**
  * A read-only RocksDB instance, opened on the hard links of a checkpoint or on a store that is only inspected. It has
@@ -66,6 +67,24 @@ public final class RocksCheckpoint implements RowView {
     @Override
     public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
         return database.getComplete(family, key, mode);
+    }
+
+    /**
+     * Whether a blob file has another header than a new one of {@link Family#ROWS} would. Headers have no checksum, so only
+     * a read of its values can tell whether such a file is corrupt or was written with other options.
+     */
+    public boolean hasUnexpectedBlobHeader() throws IOException {
+        CompressionType[] compression = new CompressionType[1];
+        database.work(
+                "read its options",
+                db -> compression[0] =
+                        database.tuning().familyOptions(Family.ROWS).blobCompressionType());
+        for (String name : database.files()) {
+            if (name.endsWith(".blob") && !BlobFile.hasHeader(directory.resolve(name), Family.ROWS, compression[0])) {
+                return true;
+            }
+        }
+        return false;
     }
 
     @Override

@@ -192,7 +192,10 @@ class FileResyncIT {
         Relay link = testbed.closeLater(Relay.metered(primaryPort));
         replica.with("--replicaof", "127.0.0.1", "" + link.port()).start();
         link.forward(1_700_000);
-        replica.awaitInfo("master_sync_perc:5");
+        Await.await(
+                "about half",
+                () -> replica.field("master_sync_read_bytes").matches("16[0-9]{5}")
+                        && replica.field("master_sync_perc").matches("[45][0-9]\\..*"));
         Await.await(
                 "the first file",
                 () -> Files.readString(replica.directory().resolve("LOADING")).matches("(?s).* 0:0:1[0-9]{6}:.*"));
@@ -281,6 +284,26 @@ class FileResyncIT {
         Node restarted = node().directory(crashed).startAsReplicaOf(primary);
         assertEqualData(primary, restarted);
         assertEquals("1", restarted.field("link_full_resumed"));
+    }
+
+    @Test
+    void fallsBackAfterThePrimaryHasFailedToReadAFile() throws IOException {
+        Node primary = filled(node().start());
+        Path name = Flips.newestFile(primary.server(), Family.ROWS).getFileName();
+        Node replica = node();
+        Relay link = stalled(replica, primary.port());
+        link.refuse(true);
+        primary.awaitInfo("repl_retained_snapshots:1");
+        for (Path file : LiveDirectory.files(primary.directory().resolve("checkpoints"))) {
+            if (file.endsWith(name)) {
+                Files.delete(file);
+                Files.createDirectory(file);
+            }
+        }
+        link.refuse(false);
+        link.forwardAll();
+        assertEqualData(primary, replica);
+        log.await(FALLBACK + "unreadable_file");
     }
 
     @Test

@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /**
  * Interrupts full resyncs under writes, and checks that they end with equal data and that little is sent twice.
  *
- * <p>One hash makes up half of the data, from about 40 % to 90 % of the snapshot. {@code -Dcairn.resync.megabytes=2048} makes
+ * <p>One hash makes up half of the data, from 30 % to 80 % of the snapshot. {@code -Dcairn.resync.megabytes=2048} makes
  * it a gigabyte. {@code -Dcairn.long=true} kills either side at every point, with and without TLS.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
