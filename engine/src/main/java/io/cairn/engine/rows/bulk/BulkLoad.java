@@ -302,8 +302,14 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         }
     }
 
-    /** Counts the distinct keys that are durable. It first runs the compaction that {@link #finish()} would need. */
+    /** Counts the distinct keys that are durable. It first compacts level 0 if {@link #finish()} would have to. */
     public long countKeys() {
+        if (database.level0Files(Family.META) > LEVEL_0_FILES_MAX) {
+            database.limitReadAhead(
+                    database.level0Files(Family.META),
+                    database.tuning().options().workBytes());
+            writer.compactUpperLevels(Family.META);
+        }
         compactAbove(LEVEL_0_FILES_MAX, Family.META);
         return writer.countRows(Family.META);
     }

@@ -25,6 +25,7 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
+import org.rocksdb.LevelMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -51,6 +52,9 @@ public final class RocksWriter implements AutoCloseable {
     private static final long MIN_COMPACTION_BYTES = 16 << 20;
     private static final long MIN_FILE_BYTES = 8 << 20;
     private static final int MIN_FILES = 64;
+
+    /** A compaction of given files cannot be cancelled, so it must not delay a shutdown for long. */
+    private static final long MAX_UPPER_BYTES = 1 << 30;
 
     private final RocksDatabase database;
     private final Path directory;
@@ -212,6 +216,37 @@ public final class RocksWriter implements AutoCloseable {
     /** Compacts an entire column family, which removes all deleted rows. */
     public void compact(Family family) {
         compact(family, null, null);
+    }
+
+    /**
+     * Compacts all files above the last level into the level just above it, unless they have more than a quarter of its size.
+     * That empties level 0 without rewriting most of the data. No other compaction may be in progress.
+     */
+    public void compactUpperLevels(Family family) {
+        database.work("compact files", db -> {
+            List<LevelMetaData> levels =
+                    db.getColumnFamilyMetaData(database.handle(family)).levels();
+            int last = levels.size() - 1;
+            List<SstFileMetaData> upper = levels.stream()
+                    .limit(last)
+                    .flatMap(level -> level.files().stream())
+                    .toList();
+            long bytes = upper.stream().mapToLong(SstFileMetaData::size).sum();
+            if (last > 1
+                    && bytes > 0
+                    && bytes <= Math.min(MAX_UPPER_BYTES, levels.get(last).size() / 4)) {
+                try (CompactionOptions how = new CompactionOptions().setOutputFileSizeLimit(RocksTuning.FILE_BYTES)) {
+                    how.setCompression(CompressionType.DISABLE_COMPRESSION_OPTION);
+                    db.compactFiles(
+                            how,
+                            database.handle(family),
+                            upper.stream().map(SstFileMetaData::fileName).toList(),
+                            last - 1,
+                            0,
+                            null);
+                }
+            }
+        });
     }
 
     /** Compacts a range of a column family. A null bound means no bound. */

@@ -21,7 +21,9 @@ import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
+import io.cairn.testing.LiveDirectory;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -303,5 +305,43 @@ class BulkLoadTest {
             }
         }
         return keys;
+    }
+
+    @Test
+    void countsDistinctKeysWithoutRewritingThoseThatArrivedInOrder(@TempDir Path store) throws IOException {
+        Random random = new Random(1);
+        try (BulkLoad bulk = BulkLoad.begin(store, RocksOptions.small())) {
+            List<Path> ordered = List.of();
+            for (int part = 0; part < 20; part++) {
+                try (BulkLoad.Writer writer = bulk.newWriter(part == 0)) {
+                    for (int i = 0; i < 4000; i += part == 0 ? 1 : 1000) {
+                        byte[] row = new byte[100];
+                        random.nextBytes(row);
+                        // The last part repeats keys of the first.
+                        writer.newBatch()
+                                .putMeta(
+                                        0,
+                                        0,
+                                        ByteBuffer.allocate(8)
+                                                .putInt(i)
+                                                .putInt(part % 19)
+                                                .array(),
+                                        row);
+                    }
+                    writer.flush();
+                }
+                ordered = part == 0 ? tablesIn(store) : ordered;
+            }
+            assertEquals(4000 + 18 * 4, bulk.countKeys());
+            bulk.finish();
+            assertTrue(tablesIn(store).containsAll(ordered));
+            assertEquals(ordered.size() + 1, tablesIn(store).size());
+        }
+    }
+
+    private static List<Path> tablesIn(Path store) throws IOException {
+        return LiveDirectory.files(store).stream()
+                .filter(file -> file.toString().endsWith(".sst"))
+                .toList();
     }
 }
