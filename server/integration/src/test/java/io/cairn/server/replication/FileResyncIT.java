@@ -287,6 +287,7 @@ class FileResyncIT {
     }
 
     @Test
+    @Tag("full")
     void fallsBackAfterThePrimaryHasFailedToReadAFile() throws IOException {
         Node primary = filled(node().start());
         Path name = Flips.newestFile(primary.server(), Family.ROWS).getFileName();
