@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
@@ -186,6 +187,9 @@ public final class RowAccess {
 
     /** Like {@link #cursor}, for a command that reads most of a collection of {@code count} elements. */
     public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count) {
+if (trash.isUnwritten(RowRange.version(from, to))) {
+return cursor(part.family(), from, to);
+}
         RowStore store = access.keyspace().store();
         ReadOptions options = access.readOptions(mode.isQuiet());
         return merged(

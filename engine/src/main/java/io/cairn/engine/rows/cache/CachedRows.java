@@ -37,7 +37,7 @@ public final class CachedRows implements AutoCloseable {
         this.ring = new RowRing(memory, CollectionCache.KIND + 1);
         this.collections = new CollectionCache(ring);
         for (RowCache.Kind kind : KINDS) {
-            caches[kind.ordinal()] = new RowCache(kind, ring, values);
+            caches[kind.ordinal()] = new RowCache(kind, ring, values, collections::find);
         }
         this.sizer = new CacheSizer(ring, memory, maxBytes, pool);
     }
@@ -70,6 +70,7 @@ public final class CachedRows implements AutoCloseable {
     /** Records whether all rows of the store fit into the cache, which then takes every value that is written. */
     public void storeFits(boolean fits) {
         values.update(capacityBytes(), fits);
+        collections.admit(!fits || !isNearlyFull());
     }
 
     /** Returns what {@link #storeFits(boolean)} has last recorded. */

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * of its rows, and is correct once the commit has been applied to it.
  *
  * <p>A collection that is too large gets a <i>marker</i> instead, which holds its number of rows. It is not read in
- * vain again until it has lost a quarter of them, or the marker has been evicted.
+ * vain again until it has lost a quarter of them, or evictions or many commits have removed the marker.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,12 +36,13 @@ public final class CollectionCache implements CommitListener {
 
     private static final CollectionPart[] PARTS = CollectionPart.values();
     private static final int STAMPS = 1 << 14;
+    private static final int COMMITS_PER_MARKER = 256;
     private static final int MARKER_BYTES = Character.BYTES;
 
     /** Reads from the underlying store. */
     @FunctionalInterface
     public interface Source {
-        /** Passes a cursor over a range to {@code reader}, and returns its result. */
+        /** Passes a cursor over a range to {@code reader}, and returns its result, or null to give up. */
         byte @Nullable [] read(byte[] from, byte[] to, Function<RowCursor, byte @Nullable []> reader);
     }
 
@@ -49,6 +50,7 @@ public final class CollectionCache implements CommitListener {
     private final AtomicIntegerArray stamps = new AtomicIntegerArray(STAMPS);
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
+    private volatile boolean admits = true;
 
     CollectionCache(RowRing ring) {
         this.ring = ring;
@@ -57,6 +59,11 @@ public final class CollectionCache implements CommitListener {
                 advance(stamp);
             }
         });
+    }
+
+    /** Sets whether reads add collections. They must not evict the rows of a store that fits into the cache. */
+    void admit(boolean now) {
+        admits = now;
     }
 
     // ---- readers
@@ -77,6 +84,7 @@ public final class CollectionCache implements CommitListener {
         if (page.length > MARKER_BYTES) {
             hits.increment();
         } else if (source == null
+                || !admits
                 || (page.length == MARKER_BYTES && count > ByteBuffer.wrap(page).getChar() * 3L / 4)) {
             return null;
         } else {
@@ -115,7 +123,7 @@ public final class CollectionCache implements CommitListener {
                     ? RowLog.OTHER
                     : log.readInPlace(position, KIND, hash, part.ordinal(), version, reader);
             if (found != RowLog.OTHER && found != RowLog.TORN) {
-                if (isAccess && !log.isRecent(position)) {
+                if (isAccess && found.length > MARKER_BYTES && !log.isRecent(position)) {
                     table.setReferenced(slot, true);
                 }
                 return found;
@@ -224,6 +232,9 @@ public final class CollectionCache implements CommitListener {
         long position = position(part, hash, version);
         ByteBuffer record = position == 0 ? null : ring.log().row(position);
         if (record == null || isMarker(record)) {
+            if (record != null && stamps.get(hash & (STAMPS - 1)) % COMMITS_PER_MARKER == 0) {
+                forget(part, hash, version); // its long values may have been replaced
+            }
             return false;
         }
         CollectionPage page = new CollectionPage(record);

@@ -94,7 +94,7 @@ final class StoreCaches {
                 new WarmupPace(database, isDispensable, () -> refillYields.getAsBoolean()));
         this.refill = rows == null ? null : new CacheRefill(database, compression, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
-        this.rowCaches = present(metas, collections, elements, nodes);
+        this.rowCaches = present(metas, collections, elements, nodes); // elements are filled from collections
     }
 
     private static CommitListener[] present(@Nullable CommitListener... listeners) {

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import java.util.function.Function;
@@ -56,18 +57,30 @@ final class StoredRows {
 
     /** Opens a cursor over the write buffer and RocksDB. */
     RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        return cursor(family, from, to, mode, 0);
-    }
-
-    /** Opens a cursor that reads up to {@code readAheadBytes} of the range whenever it misses a block. */
-    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, int readAheadBytes) {
-        return GapCursor.merged(
-                () -> buffer.pin(family),
-                (low, high, isLimited) -> database.cursor(
-                        family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0, readAheadBytes),
-                gaps.apply(family),
+        return merged(
+                family,
                 from,
                 to,
-                mode.mayWait());
+                mode,
+                (low, high, isLimited) ->
+                        database.cursor(family, low, high, mode, isLimited ? RocksDatabase.SKIPPED_MAX : 0));
+    }
+
+    /**
+     * Opens a cursor for a range of about {@code bytes} bytes, which it reads at once. It throws
+     * {@link WouldBlockException} at a long run of tombstones, whatever the mode.
+     */
+    RowCursor shortCursor(Family family, byte[] from, byte[] to, ReadOptions mode, int bytes) {
+        return merged(family, from, to, mode, (low, high, isLimited) -> {
+            if (!isLimited) {
+                throw WouldBlockException.INSTANCE;
+            }
+            return database.cursor(family, low, high, mode, RocksDatabase.SKIPPED_MAX, bytes);
+        });
+    }
+
+    private RowCursor merged(
+            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, GapCursor.Opener flushed) {
+        return GapCursor.merged(() -> buffer.pin(family), flushed, gaps.apply(family), from, to, mode.mayWait());
     }
 }

@@ -49,6 +49,38 @@ class CollectionCacheTest {
     }
 
     @Test
+    void triesAgainAfterManyCommits() {
+        assertFalse(read(1, 100, 1000));
+        for (int commit = 0; commit < 256; commit++) {
+            put(1, 0, new byte[1]);
+        }
+        assertTrue(read(1, 100, 100));
+    }
+
+    @Test
+    void leavesTheCacheToAStoreThatFits() {
+        for (int version = 1; version < 500; version++) {
+            rows.storeFits(true);
+            read(version, 100, 100);
+        }
+        assertTrue(isCached(1));
+        assertFalse(isCached(499));
+    }
+
+    @Test
+    void aHotElementOutlastsItsPage() {
+        RowCache elements = rows.of(RowCache.Kind.ELEMENTS);
+        byte[] key = key(1, 7);
+        read(1, 100, 100);
+        for (int i = 0; i < 2000; i++) {
+            elements.find(RowHash.of(key), 0, key);
+        }
+        put(1, 0, new byte[20_000]);
+        assertArrayEquals(new byte[100], elements.find(RowHash.of(key), 0, key));
+        assertEquals(0, elements.misses());
+    }
+
+    @Test
     void cachesNothingThatACommitOrAClearHasOvertaken() {
         duringRead = () -> put(1, 0, new byte[1]);
         assertTrue(read(1, 100, 100));

@@ -1,5 +1,7 @@
 package io.cairn.server.command;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -54,6 +56,15 @@ class WholeCollectionsTest extends CommandScript {
         assertEquals(List.of(), call(read));
         add(addition.replace("TEXT", text), 0, 100);
         assertEquals(first, call(read));
+    }
+
+    @Test
+    void leavesTheTombstonesOfAQueueAlone() {
+        add("ZADD key # m#", 0, 10_000);
+        add("ZPOPMIN key 9800", 0, 1);
+        long skipped = store.stats().get("rows_skipped");
+        assertEquals(200, ((List<?>) call("ZRANGE key 0 -1")).size());
+        assertTrue(store.stats().get("rows_skipped") - skipped < 5000);
     }
 
     private void add(String command, int from, int to) {
