@@ -128,6 +128,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 } else {
                     commit(current, commit, spilled);
                 }
+                rows.committed();
                 context.counted(log.changes());
             } else {
                 metas.notifyChanges(context.watches()); // even an LTRIM that trims nothing counts as a modification

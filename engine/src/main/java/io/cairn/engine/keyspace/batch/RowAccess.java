@@ -1,5 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.keyspace.state.OldestDeliveries;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.CollectionPart;
@@ -203,7 +205,7 @@ return cursor(part.family(), from, to);
         NewerRows own = switch (family) {
             case META -> metas.isEmpty() ? null : metas;
             case EXPIRES -> null;
-            default -> rows.of(family).mayHave(from, to) || rows.isSpilled() ? rows.of(family) : null;
+            default -> mayHaveChanged(family, from, to) ? rows.of(family) : null;
         };
         RowCursor seen = own == null
                 ? stored.open(from, to, false)
@@ -246,6 +248,22 @@ return cursor(part.family(), from, to);
     public Map<Long, Object> ahead() {
         return rows.ahead();
     }
+
+/** Returns the cache for claims in consumer groups, which outlives the batch. */
+public OldestDeliveries oldestDeliveries() {
+return access.keyspace().oldestDeliveries();
+}
+
+/** Runs a task, before any lock is released, if the batch may be discarding changes that it has made to a version. */
+public void whenDiscarded(long version, Runnable task) {
+if (mayHaveChanged(Family.ROWS, SystemRows.versionStart(version), SystemRows.versionStart(version + 1))) {
+rows.whenDiscarded(task);
+}
+}
+
+private boolean mayHaveChanged(Family family, byte[] from, byte @Nullable [] to) {
+return rows.of(family).mayHave(from, to) || rows.isSpilled();
+}
 
     /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
     public long newVersion() {

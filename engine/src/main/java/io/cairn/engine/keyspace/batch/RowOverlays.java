@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
+import java.util.ArrayList;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.Family;
@@ -28,6 +29,7 @@ final class RowOverlays {
     private final RandomRowBuffer drawn = new RandomRowBuffer();
     private Map<Long, Object> ahead = new HashMap<>(0);
     private final Map<Family, Gaps> gaps = new HashMap<>(0);
+    private final List<Runnable> whenDiscarded = new ArrayList<>(0);
     private @Nullable Spill spill; // has the older changes of elements and scores
 
     RowOverlay of(Family family) {
@@ -105,7 +107,20 @@ final class RowOverlays {
             ahead = new HashMap<>(); // clearing would keep a large table, and fill it again after every batch
         }
         gaps.clear();
-    }
+while (!whenDiscarded.isEmpty()) {
+whenDiscarded.remove(whenDiscarded.size() - 1).run();
+}
+}
+
+/** Adds a task for the next rollback, or for an end without a commit. The last one runs first. */
+void whenDiscarded(Runnable task) {
+whenDiscarded.add(task);
+}
+
+/** Records that the store has the changes. */
+void committed() {
+whenDiscarded.clear();
+}
 
     /** The ranges in which the batch has deleted all stored rows. */
     Gaps gaps(Family family) {

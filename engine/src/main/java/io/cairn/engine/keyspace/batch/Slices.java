@@ -23,6 +23,11 @@ public final class Slices {
         this.batch = batch;
     }
 
+    /** Returns whether a node without slices and spills could delete this many elements in one command. */
+    public static boolean fitAtOnce(CommandBatch batch, long elements) {
+        return elements < batch.needs.maxHeapBytes() / ELEMENT_BYTES;
+    }
+
     /** Adds an element to the slice, of which this many bytes were read. */
     public void add(long elementBytes) {
         bytes += ELEMENT_BYTES + elementBytes;

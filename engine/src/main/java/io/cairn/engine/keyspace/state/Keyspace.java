@@ -72,6 +72,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile Divergence divergence = Divergence.unrecorded();
     private volatile @Nullable HintLog hints;
     private volatile @Nullable AppliedBound appliedBound;
+    private final OldestDeliveries oldestDeliveries = new OldestDeliveries();
     private final SpilledWrites spilledWrites = new SpilledWrites();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
@@ -118,6 +119,11 @@ public final class Keyspace implements AutoCloseable {
         } catch (IOException e) {
             LOG.debug("flushing without a WAL sync: the WAL is closed or has already failed", e);
         }
+    }
+
+    /** Returns the cache for claims in consumer groups. */
+    public OldestDeliveries oldestDeliveries() {
+        return oldestDeliveries;
     }
 
     /** Returns the record of commands that failed here but not on the primary. */

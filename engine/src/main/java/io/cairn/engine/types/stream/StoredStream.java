@@ -6,13 +6,17 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.Packed;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -29,8 +33,13 @@ public final class StoredStream {
     /** Up to this many entries are trimmed using the read-ahead buffer. Larger trims use a cursor. */
     private static final int FEW = 64;
 
+    /** A trim copies what remains if it deletes at least this many entries, and this many for each row that it copies. */
+    private static final int MIN_ABANDONED = 1024;
+
+    private static final int ABANDONED_PER_COPY = 4;
+
     final CommandBatch batch;
-    final long version;
+    long version;
     private final long expireAtMillis;
     private long length;
     private StreamId lastId = StreamId.ZERO;
@@ -148,6 +157,9 @@ public final class StoredStream {
 
     /** Sets the metadata that cannot be derived from the entries (XSETID). */
     public void adjust(StreamId last, long added, StreamId maxDeleted) {
+        if (last.isBefore(lastId)) { // deleted entries that are still pending can be added again
+            visitGroups(group -> group.delivers(0));
+        }
         lastId = last;
         entriesAdded = added;
         maxDeletedId = maxDeleted;
@@ -299,6 +311,47 @@ public final class StoredStream {
             }
         } while (slices.isFull());
         changed |= deleted > 0;
+        return deleted;
+    }
+
+    /**
+     * Trims like {@link #trim} by length if far more is deleted than kept, and otherwise deletes nothing. It copies the
+     * remaining rows to a new version, and leaves the old one to the collector.
+     */
+    public long trimByCopy(long keep, int block, long max) {
+        long wanted = Math.min(length - keep, max);
+        long deleted = wanted == length ? wanted : wanted / block * block;
+        long kept = length - deleted;
+        long maxRows = deleted / ABANDONED_PER_COPY;
+        long bytesLeft = LargeRows.THRESHOLD_BYTES - kept * (HeapReservation.CHUNK_BYTES + (long) widestBytes);
+        // A replica may delete the entries one by one, so only the usual path knows whether more are permitted.
+        if (deleted < MIN_ABANDONED || kept > maxRows || bytesLeft < 0 || !Slices.fitAtOnce(batch, deleted)) {
+            return 0;
+        }
+        List<Map.Entry<byte[], byte[]>> remaining = new ArrayList<>();
+        try (RowCursor others =
+                batch.rows().cursor(Family.ROWS, StreamRows.end(version, StreamRows.ENTRY), ElementRows.end(version))) {
+            for (others.seekToFirst(); others.valid(); others.next()) {
+                bytesLeft -= (long) HeapReservation.CHUNK_BYTES + others.key().length + others.valueBytes();
+                if (bytesLeft < 0 || kept + remaining.size() == maxRows) {
+                    return 0;
+                }
+                remaining.add(Map.entry(others.key(), others.value()));
+            }
+        }
+        try (RowCursor entries = rows(firstId, StreamId.LAST)) {
+            entries.seekToLast();
+            firstId = StreamId.ZERO;
+            for (long i = 0; i < kept; i++, entries.prev()) {
+                firstId = entries.valid() ? StreamRows.id(entries.key()) : lost();
+                remaining.add(Map.entry(entries.key(), entries.value()));
+            }
+        }
+        version = batch.rows().newVersion();
+        remaining.forEach(row ->
+                batch.rows().putNew(Family.ROWS, ElementRows.withVersion(version, row.getKey()), row.getValue()));
+        length = kept;
+        changed = true;
         return deleted;
     }
 

@@ -3,6 +3,7 @@ package io.cairn.engine.types.stream;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.keyspace.state.OldestDeliveries;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
 public final class StreamGroup {
     /** The heap of an entry of {@link #known} and its key. */
     private static final long KNOWN_BYTES = 96;
+
+    /** A longer visit of a consumer that has most of the entries scans those of the group, instead of looking up each. */
+    private static final int LOOKUPS_BEFORE_SCAN = 256;
 
     private final StoredStream stream;
     private final byte[] name;
@@ -219,6 +223,7 @@ public final class StreamGroup {
      */
     public void claim(
             @Nullable PendingEntry before, StreamId id, StreamConsumer consumer, long millis, long deliveries) {
+        delivers(millis);
         boolean same = before != null && !before.isNacked() && Arrays.equals(before.consumer(), consumer.name());
         if (before != null && !same) {
             detach(before);
@@ -245,6 +250,7 @@ public final class StreamGroup {
      * @param before the entry's previous state, or null if it was not pending
      */
     public void nack(@Nullable PendingEntry before, StreamId id, long deliveries) {
+        delivers(0);
         if (nextNackNumber < 0) {
             nextNackNumber = lastNackNumber() + 1;
         }
@@ -260,6 +266,19 @@ public final class StreamGroup {
                 .put(Family.ROWS, StreamRows.queuedKey(stream.version, name, number, id), ElementRows.NOTHING);
         pending++;
         changed = true;
+    }
+
+    OldestDeliveries.Group identity() {
+        return new OldestDeliveries.Group(stream.version, ByteBuffer.wrap(name));
+    }
+
+    /** Forgets the oldest deliveries if an entry with this time may belong among them. */
+    void delivers(long millis) {
+        OldestDeliveries oldest = stream.batch.rows().oldestDeliveries();
+        OldestDeliveries.Head head = oldest.isEmpty() ? null : oldest.get(identity());
+        if (head != null && !head.precedes(millis)) {
+            oldest.put(identity(), null);
+        }
     }
 
     /** Returns the number of the entry that was nacked last, or -1 if there is none. */
@@ -339,8 +358,18 @@ public final class StreamGroup {
             if (cursor == null) {
                 return;
             }
+            int visited = 0;
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 StreamId id = StreamRows.id(cursor.key());
+                if (visited++ == LOOKUPS_BEFORE_SCAN && consumer.pending() > pending / 2) {
+                    visitPending(
+                            id,
+                            to,
+                            entry -> entry.isNacked()
+                                    || !Arrays.equals(entry.consumer(), consumer.name())
+                                    || visitor.test(entry));
+                    return;
+                }
                 PendingEntry entry = pending(id);
                 if (entry == null) {
                     throw new StorageException("stream of version " + stream.version

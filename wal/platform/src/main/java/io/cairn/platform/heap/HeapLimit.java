@@ -97,6 +97,8 @@ public enum HeapLimit {
     COPIED_OUTPUT(Kind.THRESHOLD, ofHeap(1, 32)),
     /** The names by which RANDOMKEY finds the keys of one database. Their index takes up to twice as much. */
     KEY_SAMPLE(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(4)),
+    /** The oldest pending entries of the consumer groups that are read with CLAIM. */
+    OLDEST_DELIVERIES(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(16)),
     /** The table of key locks, which is part of the server itself. */
     KEY_LOCKS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(2)),
     /** The cache of word stems, which is part of the server itself. */

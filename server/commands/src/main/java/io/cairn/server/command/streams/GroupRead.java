@@ -2,8 +2,8 @@ package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
-import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.types.element.Packed;
+import io.cairn.engine.types.stream.ClaimOrder;
 import io.cairn.engine.types.stream.EntryCursor;
 import io.cairn.engine.types.stream.PendingEntry;
 import io.cairn.engine.types.stream.StoredStream;
@@ -13,12 +13,9 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
-import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,11 +28,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class GroupRead {
-    /** Nacked entries come first, and the others by delivery time. */
-    private static final Comparator<PendingEntry> CLAIM_ORDER = Comparator.comparingLong(PendingEntry::deliveredMillis)
-            .thenComparingLong(PendingEntry::nackNumber)
-            .thenComparing(PendingEntry::id);
-
     private final Call call;
     private final ReadRequest request;
     private final StoredStream stream;
@@ -127,22 +119,7 @@ final class GroupRead {
         if (request.claimMillis() < 0) {
             return List.of();
         }
-        long latest = call.batch().nowMillis() - request.claimMillis();
-        HeapReservation heap = call.batch().needs().gather(0);
-        Queue<PendingEntry> found = new PriorityQueue<>(CLAIM_ORDER.reversed());
-        group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
-            boolean isAmongFirst = found.size() < max || CLAIM_ORDER.compare(entry, found.element()) < 0;
-            if (isAmongFirst && entry.deliveredMillis() <= latest && stream.contains(entry.id())) {
-                if (found.size() == max) {
-                    found.remove();
-                } else {
-                    heap.add(entry.consumer().length);
-                }
-                found.add(entry);
-            }
-            return true;
-        });
-        return found.stream().sorted(CLAIM_ORDER).toList();
+        return new ClaimOrder(stream, group).first(max, call.batch().nowMillis() - request.claimMillis());
     }
 
     /** The milliseconds until the request can claim the first pending entry, at least 1. */
@@ -159,16 +136,8 @@ final class GroupRead {
     }
 
     private static long firstDelivered(StoredStream stream, @Nullable StreamGroup group) {
-        long[] first = {Long.MAX_VALUE};
-        if (group != null) {
-            group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
-                if (entry.deliveredMillis() < first[0] && stream.contains(entry.id())) {
-                    first[0] = entry.deliveredMillis();
-                }
-                return true;
-            });
-        }
-        return first[0];
+        List<PendingEntry> first = group == null ? List.of() : new ClaimOrder(stream, group).first(1, Long.MAX_VALUE);
+        return first.isEmpty() ? Long.MAX_VALUE : first.get(0).deliveredMillis();
     }
 
     private boolean isFull() {

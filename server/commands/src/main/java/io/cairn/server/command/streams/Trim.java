@@ -171,6 +171,11 @@ final class Trim {
         Deletion trimming = new Deletion(call, stream, references == null ? References.KEEPREF : references, null);
         deletion = trimming;
         long maxDeleted = limit == 0 ? Long.MAX_VALUE : limit;
+        boolean visitsEach = minId != null || (references != null && references != References.KEEPREF);
+        long abandoned = visitsEach ? 0 : stream.trimByCopy(keep, block(), maxDeleted);
+        if (abandoned > 0) {
+            return abandoned;
+        }
         long deleted = references == References.ACKED
                 ? stream.trimWhere(keep, minId, maxDeleted, trimming::isAcknowledged)
                 : stream.trim(keep, minId, block(), maxDeleted, trimming::release);
