@@ -97,6 +97,12 @@ public final class RowChanges {
         rows[change] = row;
     }
 
+    /** Turns a change into the deletion of a row that has never been stored. */
+    public void cancel(int change) {
+        rows[change] = DELETED;
+        before[change] = Before.NO_ROW;
+    }
+
     public void removeLast() {
         size--;
         keys[size] = EMPTY;

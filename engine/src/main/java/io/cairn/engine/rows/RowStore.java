@@ -3,6 +3,7 @@ package io.cairn.engine.rows;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -41,6 +42,26 @@ public interface RowStore extends RowView, RowSink {
      */
     default RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
         return cursor(part.family(), from, to, mode);
+    }
+
+    /** Whether lookups in a collection are answered from memory, also for absent elements. This is only a hint. */
+    default boolean isCached(long version) {
+        return true;
+    }
+
+    /**
+     * Visits those of some ROWS rows that exist, until the visitor returns false. It costs no more than a cursor, but
+     * caches the rows as lookups do.
+     *
+     * @param keys ascending, and without other rows between them
+     */
+    default void visitAdjacent(List<byte[]> keys, ReadOptions mode, BiPredicate<byte[], byte[]> visitor) {
+        for (byte[] key : keys) {
+            byte[] row = get(Family.ROWS, key, mode);
+            if (row != null && !visitor.test(key, row)) {
+                return;
+            }
+        }
     }
 
     /** Applies the batch atomically. */

@@ -14,9 +14,13 @@ public final class ScoreKeys {
 
     private ScoreKeys() {}
 
+    /** Whether a key may be that of a field's expiry time. Only scores below -1e303 also begin with a zero byte. */
+    public static boolean mayBeFieldTime(byte[] key) {
+        return key.length > SCORE_AT && key[SCORE_AT] == 0;
+    }
+
     /**
-     * Whether a key belongs to a node of a rank index. These are the only SCORES rows that are read by key, and have FF
-     * bytes in place of a score.
+     * Whether a key belongs to a node of a rank index. These have FF bytes in place of a score.
      */
     public static boolean isIndexNode(byte[] key) {
         return key.length >= SCORE_END

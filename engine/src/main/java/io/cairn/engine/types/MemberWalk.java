@@ -24,6 +24,9 @@ public final class MemberWalk implements AutoCloseable {
     /** The number of rows to step over before a seek is cheaper. */
     private static final int MAX_STEPS = 64;
 
+    /** The same for a lookup that the row cache answers. */
+    private static final int CACHED_STEPS = 4;
+
     private static final byte[] NO_ROW = {};
 
     private final long version;
@@ -41,8 +44,18 @@ public final class MemberWalk implements AutoCloseable {
      * packed or much larger.
      */
     public static @Nullable MemberWalk along(long lookups, CommandBatch batch, byte[] row) {
-        boolean pays = MetaRow.inRows(row) && ElementRows.count(row) / MAX_STEPS < lookups;
-        return pays ? new MemberWalk(batch, row) : null;
+        return pays(lookups, batch, row) ? new MemberWalk(batch, row) : null;
+    }
+
+    /** Estimates the rows that these lookups visit, with or without an instance. */
+    public static long rows(long lookups, CommandBatch batch, byte[] row) {
+        return pays(lookups, batch, row) ? ElementRows.count(row) : MetaRow.inRows(row) ? lookups : 0;
+    }
+
+    private static boolean pays(long lookups, CommandBatch batch, byte[] row) {
+        return MetaRow.inRows(row)
+                && ElementRows.count(row) / (batch.rows().isCached(MetaRow.version(row)) ? CACHED_STEPS : MAX_STEPS)
+                        < lookups;
     }
 
     /**

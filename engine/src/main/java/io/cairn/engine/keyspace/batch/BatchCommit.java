@@ -93,6 +93,9 @@ final class BatchCommit implements Commit {
             rows = into;
         }
         metas.writeTo(into, trash, entry -> isFlushed(current.state(), entry));
+        if (!isSpilled) {
+            elements.omit(trash.removeTemporary());
+        }
         elements.drainTo(into, context.watches().listeners());
         size = current.liveSize();
         LiveSize.Change change = size == null ? null : new LiveSize.Change(size.newSizes(), new ArrayList<>(0));

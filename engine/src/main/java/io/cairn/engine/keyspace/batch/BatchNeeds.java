@@ -254,6 +254,13 @@ public final class BatchNeeds {
         }
     }
 
+    /** Like {@link #expectRows}, for rows with this many bytes in all that the command is about to set or delete. */
+    public void expectChanges(long count, long bytes) {
+        if (count * ChangeBytes.CHANGE + bytes > SMALL_BYTES) {
+            runsLong();
+        }
+    }
+
     /**
      * Requires exclusive mode.
      *

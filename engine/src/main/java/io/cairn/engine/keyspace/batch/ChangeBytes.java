@@ -23,7 +23,7 @@ final class ChangeBytes {
     static final int ARGUMENT = 24;
 
     /** The overhead of one change: the new value, its undo record and its table entries. */
-    private static final int CHANGE = 105;
+    static final int CHANGE = 105;
 
     private ChangeBytes() {}
 

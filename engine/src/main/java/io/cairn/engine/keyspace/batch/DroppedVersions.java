@@ -88,6 +88,20 @@ final class DroppedVersions {
         return all;
     }
 
+    /**
+     * Forgets and returns the new versions to which no key refers, after all keys have been {@linkplain #replaced recorded}.
+     * Their rows need neither be written nor collected, unless some have been spilled.
+     */
+    Set<Long> removeTemporary() {
+        if (allocated.isEmpty()) {
+            return Set.of();
+        }
+        Set<Long> temporary = new HashSet<>(allocated);
+        temporary.removeIf(version -> early.containsKey(version) || (kept != null && kept.contains(version)));
+        allocated.removeIf(temporary::contains);
+        return temporary;
+    }
+
     /** Writes the garbage marks, including those of the {@code emptied} namespaces, and reports them to {@code size}. */
     void writeTo(RowBatch into, List<Integer> emptied, LiveSize.@Nullable Change size) {
         Set<Long> garbage = dropped == null ? new HashSet<>() : dropped;

@@ -1,9 +1,8 @@
 package io.cairn.engine.keyspace.batch;
 
-import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.keyspace.state.OldestDeliveries;
-import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.keyspace.state.RowSizes;
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
@@ -12,12 +11,14 @@ import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -109,6 +110,32 @@ public final class RowAccess {
         return row == RowChanges.DELETED ? null : row;
     }
 
+    /** See {@link RowStore#isCached}. */
+    public boolean isCached(long version) {
+        return access.keyspace().store().isCached(version);
+    }
+
+    /** Like {@link RowStore#visitAdjacent}, as the batch sees the rows. */
+    public void visitAdjacent(List<byte[]> keys, BiPredicate<byte[], byte[]> visitor) {
+        byte[] to = RowCursor.successor(keys.get(keys.size() - 1));
+        if (mayHaveChanged(Family.ROWS, keys.get(0), to)) {
+            visit(keys.get(0), to, visitor);
+        } else {
+            keys.forEach(key -> needs.countRow());
+            access.keyspace().store().visitAdjacent(keys, access.readOptions(mode.isQuiet()), visitor);
+        }
+    }
+
+    /** Visits the keys and values in a range of ROWS, until the visitor returns false. */
+    public void visit(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+        try (RowCursor found = cursor(Family.ROWS, from, to)) {
+            found.seekToFirst();
+            while (found.valid() && visitor.test(found.key(), found.value())) {
+                found.next();
+            }
+        }
+    }
+
     /** Gives a read-ahead hint, see {@link io.cairn.engine.rows.RowView#reading}. */
     public void reading(Family family, byte[] key, byte[] last, boolean missed) {
         access.keyspace().store().reading(family, key, last, missed);
@@ -189,9 +216,9 @@ public final class RowAccess {
 
     /** Like {@link #cursor}, for a command that reads most of a collection of {@code count} elements. */
     public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count) {
-if (trash.isUnwritten(RowRange.version(from, to))) {
-return cursor(part.family(), from, to);
-}
+        if (trash.isUnwritten(RowRange.version(from, to))) {
+            return cursor(part.family(), from, to);
+        }
         RowStore store = access.keyspace().store();
         ReadOptions options = access.readOptions(mode.isQuiet());
         return merged(
@@ -249,21 +276,21 @@ return cursor(part.family(), from, to);
         return rows.ahead();
     }
 
-/** Returns the cache for claims in consumer groups, which outlives the batch. */
-public OldestDeliveries oldestDeliveries() {
-return access.keyspace().oldestDeliveries();
-}
+    /** Returns the cache for claims in consumer groups, which outlives the batch. */
+    public OldestDeliveries oldestDeliveries() {
+        return access.keyspace().oldestDeliveries();
+    }
 
-/** Runs a task, before any lock is released, if the batch may be discarding changes that it has made to a version. */
-public void whenDiscarded(long version, Runnable task) {
-if (mayHaveChanged(Family.ROWS, SystemRows.versionStart(version), SystemRows.versionStart(version + 1))) {
-rows.whenDiscarded(task);
-}
-}
+    /** Runs a task, before any lock is released, if the batch may be discarding changes that it has made to a version. */
+    public void whenDiscarded(long version, Runnable task) {
+        if (mayHaveChanged(Family.ROWS, SystemRows.versionStart(version), SystemRows.versionStart(version + 1))) {
+            rows.whenDiscarded(task);
+        }
+    }
 
-private boolean mayHaveChanged(Family family, byte[] from, byte @Nullable [] to) {
-return rows.of(family).mayHave(from, to) || rows.isSpilled();
-}
+    private boolean mayHaveChanged(Family family, byte[] from, byte @Nullable [] to) {
+        return rows.of(family).mayHave(from, to) || rows.isSpilled();
+    }
 
     /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
     public long newVersion() {

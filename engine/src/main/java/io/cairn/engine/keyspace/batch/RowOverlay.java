@@ -17,6 +17,7 @@ import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
@@ -299,6 +300,15 @@ final class RowOverlay implements NewerRows, UndoLog.Target {
             if (Arrays.compareUnsigned(changes.key(i), from) >= 0
                     && (to == null || Arrays.compareUnsigned(changes.key(i), to) < 0)) {
                 order(map, changes.key(i), changes.row(i));
+            }
+        }
+    }
+
+    /** See {@link RowOverlays#omit}. */
+    void omit(Set<Long> temporary) {
+        for (int i = 0; !temporary.isEmpty() && i < changes.size(); i++) {
+            if (temporary.contains(ByteBuffer.wrap(changes.key(i)).getLong())) {
+                changes.cancel(i);
             }
         }
     }

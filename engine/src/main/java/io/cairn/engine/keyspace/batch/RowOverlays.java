@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace.batch;
 
-import java.util.ArrayList;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.rows.Family;
@@ -9,9 +8,11 @@ import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.Spill;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -107,20 +108,20 @@ final class RowOverlays {
             ahead = new HashMap<>(); // clearing would keep a large table, and fill it again after every batch
         }
         gaps.clear();
-while (!whenDiscarded.isEmpty()) {
-whenDiscarded.remove(whenDiscarded.size() - 1).run();
-}
-}
+        while (!whenDiscarded.isEmpty()) {
+            whenDiscarded.remove(whenDiscarded.size() - 1).run();
+        }
+    }
 
-/** Adds a task for the next rollback, or for an end without a commit. The last one runs first. */
-void whenDiscarded(Runnable task) {
-whenDiscarded.add(task);
-}
+    /** Adds a task for the next rollback, or for an end without a commit. The last one runs first. */
+    void whenDiscarded(Runnable task) {
+        whenDiscarded.add(task);
+    }
 
-/** Records that the store has the changes. */
-void committed() {
-whenDiscarded.clear();
-}
+    /** Records that the store has the changes. */
+    void committed() {
+        whenDiscarded.clear();
+    }
 
     /** The ranges in which the batch has deleted all stored rows. */
     Gaps gaps(Family family) {
@@ -149,6 +150,12 @@ whenDiscarded.clear();
         scores.clear();
         kept.clear();
         ahead = new HashMap<>(); // it may refer to writable rows
+    }
+
+    /** Leaves the rows of versions that the store has never had out of the commit that follows. */
+    void omit(Set<Long> versions) {
+        rows.omit(versions);
+        scores.omit(versions);
     }
 
     void drainTo(RowBatch batch, List<Watches.Listener> listeners) {

@@ -61,6 +61,11 @@ final class CompleteCollections {
         return hashes != null && hashes.length == 0 && version != learning;
     }
 
+    /** Whether the cache has all rows of a version, apart from its exceptions. */
+    boolean lacksFew(long version) {
+        return any && uncached.containsKey(version) && version != learning;
+    }
+
     /** Whether any version is tracked. */
     boolean any() {
         return any;

@@ -44,6 +44,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -278,6 +279,16 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
         return reader.wholeCursor(part, from, to, count, mode);
+    }
+
+    @Override
+    public boolean isCached(long version) {
+        return reader.isCached(version);
+    }
+
+    @Override
+    public void visitAdjacent(List<byte[]> keys, ReadOptions mode, BiPredicate<byte[], byte[]> visitor) {
+        reader.visitAdjacent(keys, mode, visitor);
     }
 
     @Override

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Iterates in either direction over the blocks that cover a range of list positions.
  *
  * <p>The first blocks are read with point lookups, since opening a cursor costs as much as a dozen of them. Longer
- * reads switch to a cursor.
+ * reads switch to a cursor, unless the list is cached.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -27,13 +27,15 @@ final class ListBlocks implements AutoCloseable {
     private final long from;
     private final long to;
     private final boolean backward;
+    private final long singleReads;
     private long number;
     private int read;
     private byte @Nullable [] block;
     private @Nullable RowCursor cursor;
 
     /** Covers the positions {@code from} to {@code to} inclusive, or nothing if {@code from > to}. */
-    ListBlocks(RowView view, long version, long from, long to, boolean backward) {
+    ListBlocks(RowView view, long version, long from, long to, boolean backward, boolean isCached) {
+        this.singleReads = isCached ? Long.MAX_VALUE : SINGLE_READS;
         this.view = view;
         this.version = version;
         this.from = from;
@@ -50,7 +52,7 @@ final class ListBlocks implements AutoCloseable {
         }
         number = following;
         read++;
-        byte[] found = read <= SINGLE_READS ? single() : fromCursor();
+        byte[] found = read <= singleReads ? single() : fromCursor();
         if (found == null) {
             throw ListRows.missing(version, first());
         }

@@ -40,6 +40,7 @@ final class ListRows {
     private static final int HEAD = 8;
     private static final int COUNT = 16;
     private static final int PAYLOAD = 24;
+    private static final int BLOCKS_OF_SHORT_SEARCH = 8;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final CommandBatch batch;
@@ -269,7 +270,13 @@ final class ListRows {
     }
 
     private ListBlocks blocks(long from, long to, boolean backward) {
-        return new ListBlocks(BatchElements.keeping(batch), version, from, to, backward);
+        return new ListBlocks(
+                BatchElements.keeping(batch),
+                version,
+                from,
+                to,
+                backward,
+                to - from > ListBlock.SLOTS && batch.rows().isCached(version));
     }
 
     void trim(long from, long to) {
@@ -471,10 +478,14 @@ final class ListRows {
     void search(byte[] item, boolean fromTail, long compareMax, LongPredicate wantsMore) {
         long compared = Math.min(count, compareMax);
         long from = head + (fromTail ? count - compared : 0);
+        int searched = 0;
         boolean[] equal = new boolean[ListBlock.SLOTS];
         try (ListBlocks blocks = blocks(from, from + compared - 1, fromTail)) {
             while (blocks.next()) {
                 ListBlock block = blocks.block();
+                if (++searched == BLOCKS_OF_SHORT_SEARCH && !ListBlock.fits(item)) {
+                    batch.needs().expectRows(compared); // long items have a row each
+                }
                 long first = blocks.first();
                 int slots = (int) (blocks.last() - first) + 1;
                 for (int i = 0; i < slots; i++) {
@@ -504,7 +515,7 @@ final class ListRows {
     static void drain(byte[] row, RowView view, EntrySink sink) throws IOException {
         long version = MetaRow.version(row);
         long head = MetaRow.payloadLong(row, HEAD);
-        try (ListBlocks blocks = new ListBlocks(view, version, head, head + count(row) - 1, false)) {
+        try (ListBlocks blocks = new ListBlocks(view, version, head, head + count(row) - 1, false, false)) {
             while (blocks.next()) {
                 ListBlock block = blocks.block();
                 for (long position = blocks.first(); position <= blocks.last(); position++) {

@@ -19,8 +19,10 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +59,9 @@ public final class Strings {
     private static final int CHUNKED_PAYLOAD_BYTES = 16;
     private static final int POINT_READS_MAX = 2;
     private static final int COMPOSED_CHUNKS = 64;
+
+    /** A scan of a longer value would evict too much from the row cache. */
+    private static final int CACHED_MAX_BYTES = 2 << 20;
 
     private Strings() {}
 
@@ -108,7 +113,7 @@ public final class Strings {
             return;
         }
         long version = batch.rows().newVersion();
-        putChunks(version, value, (chunkKey, chunk) -> batch.rows().put(Family.ROWS, chunkKey, chunk));
+        putChunks(version, value, (chunkKey, chunk) -> batch.rows().putNew(Family.ROWS, chunkKey, chunk));
         batch.set(db, key, chunkedRow(version, value.length, expireAtMillis));
     }
 
@@ -122,6 +127,7 @@ public final class Strings {
             batch.set(db, key, MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value));
             return;
         }
+        batch.needs().expectChanges(length / CHUNK_BYTES, length);
         boolean isReplayed = batch.mode().isStreaming();
         if (!isReplayed) {
             batch.needs().requireHeap(length); // A primary may have to log the value.
@@ -131,9 +137,13 @@ public final class Strings {
         for (long at = 0; at < length; at += COMPOSED_CHUNKS * CHUNK_BYTES) {
             byte[] part = source.part(at, (int) Math.min(length - at, COMPOSED_CHUNKS * CHUNK_BYTES));
             for (int from = 0; from < part.length; from += CHUNK_BYTES) {
-                byte[] chunk = Arrays.copyOfRange(part, from, Math.min(part.length, from + CHUNK_BYTES));
-                if (!isZero(chunk)) {
-                    batch.rows().put(Family.ROWS, chunkKey(version, (at + from) / CHUNK_BYTES), chunk);
+                int to = Math.min(part.length, from + CHUNK_BYTES);
+                if (!Arrays.equals(part, from, to, ZERO_CHUNK, 0, to - from)) {
+                    batch.rows()
+                            .putNew(
+                                    Family.ROWS,
+                                    chunkKey(version, (at + from) / CHUNK_BYTES),
+                                    Arrays.copyOfRange(part, from, to));
                 }
             }
             batch.needs().heldBytes(heldBytes); // The sources of this part are no longer needed.
@@ -142,10 +152,6 @@ public final class Strings {
             }
         }
         batch.set(db, key, chunkedRow(version, length, MetaRow.NO_EXPIRY));
-    }
-
-    private static boolean isZero(byte[] chunk) {
-        return Arrays.equals(chunk, 0, chunk.length, ZERO_CHUNK, 0, chunk.length);
     }
 
     /** Returns the meta row of the same inline value with the raw encoding. Chunked values are always raw. */
@@ -193,10 +199,10 @@ public final class Strings {
             }
             return range;
         }
-        copyChunks(
-                () -> batch.rows().cursor(Family.ROWS, chunkKey(version, first), chunkKey(version, last + 1)),
-                from,
-                range);
+        scan(batch, row, from, from + length, (offset, bytes, start, end) -> {
+            System.arraycopy(bytes, start, range, (int) (offset - from), end - start);
+            return true;
+        });
         return range;
     }
 
@@ -214,18 +220,23 @@ public final class Strings {
             return;
         }
         long version = MetaRow.version(row);
-        byte[] first = chunkKey(version, from / CHUNK_BYTES);
-        byte[] end = chunkKey(version, (to - 1) / CHUNK_BYTES + 1);
-        try (RowCursor cursor = batch.rows().cursor(Family.ROWS, first, end)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                byte[] chunk = cursor.value();
-                long chunkStart = ByteBuffer.wrap(cursor.key()).getLong(8) * CHUNK_BYTES;
-                int partFrom = (int) Math.max(from - chunkStart, 0);
-                int partTo = (int) Math.min(to - chunkStart, chunk.length);
-                if (partFrom < partTo && !visitor.visit(chunkStart + partFrom, chunk, partFrom, partTo)) {
-                    return;
-                }
-            }
+        long first = from / CHUNK_BYTES;
+        long end = (to - 1) / CHUNK_BYTES + 1;
+        BiPredicate<byte[], byte[]> ofChunk = (key, chunk) -> {
+            long chunkStart = offset(key);
+            int partFrom = (int) Math.max(from - chunkStart, 0);
+            int partTo = (int) Math.min(to - chunkStart, chunk.length);
+            return partFrom >= partTo || visitor.visit(chunkStart + partFrom, chunk, partFrom, partTo);
+        };
+        if (length(row) <= CACHED_MAX_BYTES) {
+            batch.rows()
+                    .visitAdjacent(
+                            LongStream.range(first, end)
+                                    .mapToObj(index -> chunkKey(version, index))
+                                    .toList(),
+                            ofChunk);
+        } else {
+            batch.rows().visit(chunkKey(version, first), chunkKey(version, end), ofChunk);
         }
     }
 

@@ -1,24 +1,30 @@
 package io.cairn.server.command;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import org.junit.jupiter.api.Test;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.types.string.Strings;
 import io.cairn.server.differential.Node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A medium collection is read from RocksDB once, however often it is changed and read again. */
+/** Tests which reads and writes of whole values reach RocksDB. */
 class WholeCollectionsTest extends CommandScript {
     private RowStore store;
 
@@ -65,6 +71,37 @@ class WholeCollectionsTest extends CommandScript {
         long skipped = store.stats().get("rows_skipped");
         assertEquals(200, ((List<?>) call("ZRANGE key 0 -1")).size());
         assertTrue(store.stats().get("rows_skipped") - skipped < 5000);
+    }
+
+    @Test
+    void longStringsAndTheTimesOfFieldsAreReadFromTheRowCache() {
+        add("HSETEX hash EX 100 FIELDS 1 f# v", 0, 1000);
+        add("SETRANGE key #0000 x", 1, 20);
+        assertEquals(19 * 4L, call("BITCOUNT key"));
+        add("SETRANGE key 5 x", 0, 1);
+        long blocks = blocksRead();
+        assertEquals(20 * 4L, call("BITCOUNT key"));
+        call("GET key");
+        assertEquals(List.of(100L), call("HTTL hash FIELDS 1 f7"));
+        assertEquals(blocks, blocksRead());
+    }
+
+    private long blocksRead() {
+        return store.stats().get("block_cache_hits") + store.stats().get("block_cache_misses");
+    }
+
+    @Test
+    void aResultThatIsDeletedInItsBatchIsNeverWritten() {
+        CommittableBatch batch = node.batch();
+        byte[] key = {'k'};
+        batch.tryLock(0, key);
+        Strings.set(batch, 0, key, new byte[100 * Strings.CHUNK_BYTES], MetaRow.NO_EXPIRY);
+        batch.set(0, key, null);
+        node.commit();
+        try (RowCursor rows = store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
+            rows.seekToFirst();
+            assertFalse(rows.valid());
+        }
     }
 
     private void add(String command, int from, int to) {

@@ -5,58 +5,60 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The registers of a union, one byte each.
+ * The registers of a union, in groups of eight that are packed as in a dense sketch.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Registers {
     private static final VarHandle LONGS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
-    private static final long TOP_BITS = 0x8080808080808080L;
+    private static final int BITS = 6;
+    private static final int MASK = Sketch.VALUES - 1;
+    private static final int PER_GROUP = 8;
+    private static final int GROUP_BYTES = 6;
+    private static final long TOP_BITS = 0x820820820820L;
 
-    private final byte[] values = new byte[Sketch.REGISTERS];
+    private final long[] groups = new long[Sketch.REGISTERS / PER_GROUP];
     private boolean sawDense;
 
     int value(int register) {
-        return values[register];
+        return (int) (groups[register / PER_GROUP] >>> shift(register)) & MASK;
     }
 
     void raise(int register, int value) {
-        if (value > values[register]) {
-            values[register] = (byte) value;
-        }
+        groups[register / PER_GROUP] += (long) Math.max(0, value - value(register)) << shift(register);
     }
 
-    /** Merges the string of a dense sketch, eight registers at a time. */
+    private static int shift(int register) {
+        return register % PER_GROUP * BITS;
+    }
+
+    /** Merges the string of a dense sketch. */
     void mergeDense(byte[] sketch) {
         sawDense = true;
-        for (int group = 0; group < Sketch.REGISTERS / 8; group++) {
-            // A group has six bytes. The read starts two bytes early, so that the last one ends within the array.
-            long packed = (long) LONGS.get(sketch, Sketch.HEADER_BYTES - 2 + 6 * group) >>> 16;
-            LONGS.set(values, 8 * group, maxOfBytes(unpack(packed), (long) LONGS.get(values, 8 * group)));
+        for (int i = 0; i < groups.length; i++) {
+            groups[i] = max(groups[i], (long) LONGS.get(sketch, wordAt(i)) >>> Short.SIZE);
         }
     }
 
-    /** Moves eight values of six bits into one byte each. */
-    private static long unpack(long packed) {
-        long fours = (packed & 0xFFFFFFL) | (packed & 0xFFFFFF000000L) << 8;
-        long pairs = (fours & 0x00000FFF00000FFFL) | (fours & 0x00FFF00000FFF000L) << 4;
-        return (pairs & 0x003F003F003F003FL) | (pairs & 0x0FC00FC00FC00FC0L) << 2;
+    /** The word of a group starts two bytes early, so that the last one ends within the array. */
+    private static int wordAt(int group) {
+        return Sketch.HEADER_BYTES - Short.BYTES + GROUP_BYTES * group;
     }
 
-    /** All bytes are below 128, so the subtraction clears a top bit exactly where the other byte is greater. */
-    private static long maxOfBytes(long one, long other) {
-        long notLess = ((one | TOP_BITS) - other) & TOP_BITS;
-        long mask = notLess - (notLess >>> 7);
-        return (one & mask) | (other & ~mask);
+    /** Where the top bits of two registers are equal, subtracting their other bits shows which is greater. */
+    private static long max(long one, long other) {
+        long differs = one ^ other;
+        long byLowBits = (one | TOP_BITS) - (other & ~TOP_BITS);
+        long notLess = ((differs & one) | (~differs & byLowBits)) & TOP_BITS;
+        return other ^ (differs & ((notLess << 1) - (notLess >>> (BITS - 1))));
     }
 
     /** Overwrites the registers in the string of a dense sketch. */
     void writeDense(byte[] sketch) {
-        for (int i = 0, at = Sketch.HEADER_BYTES; i < values.length; i += 4, at += 3) {
-            int packed = values[i] | values[i + 1] << 6 | values[i + 2] << 12 | values[i + 3] << 18;
-            sketch[at] = (byte) packed;
-            sketch[at + 1] = (byte) (packed >> 8);
-            sketch[at + 2] = (byte) (packed >> 16);
+        long preceding = (long) LONGS.get(sketch, wordAt(0)) & 0xFFFF;
+        for (int i = 0; i < groups.length; i++) {
+            LONGS.set(sketch, wordAt(i), groups[i] << Short.SIZE | preceding);
+            preceding = groups[i] >>> Integer.SIZE;
         }
     }
 
@@ -68,8 +70,10 @@ final class Registers {
     /** How many registers have each value. */
     int[] histogram() {
         int[] histogram = new int[Sketch.VALUES];
-        for (byte value : values) {
-            histogram[value]++;
+        for (long group : groups) {
+            for (int i = 0; i < PER_GROUP; i++) {
+                histogram[(int) (group >>> (BITS * i)) & MASK]++;
+            }
         }
         return histogram;
     }

@@ -157,8 +157,20 @@ final class SetAlgebra {
     }
 
     private static MemberSet intersection(CommandBatch batch, List<byte @Nullable []> rows, MemberSet found) {
+        if (existing(rows).size() == rows.size()) {
+            expectProbes(
+                    batch, existing(rows).stream().mapToLong(Sets::count).min().orElse(0), rows);
+        }
         intersect(batch, rows, addingTo(found));
         return found;
+    }
+
+    /** Leaves the event loop at once, instead of after a part of the work, if that many members are sought in each set. */
+    private static void expectProbes(CommandBatch batch, long members, List<byte @Nullable []> rows) {
+        batch.needs()
+                .expectRows(existing(rows).stream()
+                        .mapToLong(set -> MemberWalk.rows(members, batch, set))
+                        .sum());
     }
 
     private static Predicate<byte[]> addingTo(MemberSet members) {
@@ -288,6 +300,7 @@ final class SetAlgebra {
     }
 
     private static MemberSet union(CommandBatch batch, List<byte @Nullable []> rows, MemberSet members) {
+        expectProbes(batch, Long.MAX_VALUE, rows);
         List<byte[]> sets = existing(rows);
         if (isWorthMerging(sets)) {
             merge(batch, sets, addingTo(members));
@@ -307,6 +320,7 @@ final class SetAlgebra {
         if (first == null) {
             return members;
         }
+        expectProbes(batch, Sets.count(first), rows);
         List<byte[]> others = new ArrayList<>();
         long allMembers = Sets.count(first);
         for (byte[] row : rows.subList(1, rows.size())) {

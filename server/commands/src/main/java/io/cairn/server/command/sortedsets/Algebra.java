@@ -124,6 +124,12 @@ final class Algebra {
                     throw CommandException.syntax();
                 }
             }
+            long members = limit == 0 ? maxSize(operation) : 0;
+            call.batch()
+                    .needs()
+                    .expectRows(inputs.stream()
+                            .mapToLong(input -> input.rowsFor(members))
+                            .sum());
         }
 
         private void weights(Call call, int at) {

@@ -88,6 +88,11 @@ record Input(CommandBatch batch, byte @Nullable [] row, double weight) {
         }
     }
 
+    /** Estimates the rows that are visited to find this many members. */
+    long rowsFor(long members) {
+        return row == null ? 0 : MemberWalk.rows(members, batch, row);
+    }
+
     /** Returns a lookup in this input for the members of {@code other}. */
     Scores scoresFor(Input other, boolean mayWalk) {
         byte[] stored = row;

@@ -77,6 +77,7 @@ final class RangeRemovals {
             if (members.isEmpty()) {
                 return removed;
             }
+            batch.needs().expectChanges(2L * members.size(), 0);
             SortedSetEdit edit = new SortedSetEdit(batch, call.db(), key, row);
             edit.removeAll(members);
             edit.finish();

@@ -108,12 +108,12 @@ record BitSearch(long first, long last) {
     }
 
     static long ones(byte[] bytes, int from, int to) {
-        long ones = 0;
-        int at = from;
-        for (int end = to - (to - from) % Long.BYTES; at < end; at += Long.BYTES) {
-            ones += Long.bitCount((long) LONGS.get(bytes, at));
+        int ones = 0; // a part has at most 64 KiB, and a sum of ints is vectorized
+        int words = (to - from) / Long.BYTES;
+        for (int i = 0; i < words; i++) {
+            ones += Long.bitCount((long) LONGS.get(bytes, from + i * Long.BYTES));
         }
-        for (; at < to; at++) {
+        for (int at = from + words * Long.BYTES; at < to; at++) {
             ones += Integer.bitCount(bytes[at] & 0xFF);
         }
         return ones;
