@@ -170,16 +170,18 @@ final class InfoSections {
         return fields.add("maxdisk", evictor.maxBytes())
                 .add("maxdisk_effective", evictor.effectiveMaxBytes())
                 .add("maxdisk_refusing_writes", evictor.isRefusing() ? 1 : 0)
-                .add("used_disk_dataset", size != null ? size.bytes() : evictor.maxBytes() == 0 ? storeBytes() : 0)
+                .add(
+                        "used_disk_dataset",
+                        size != null ? size.bytes() : evictor.maxBytes() == 0 ? storeBytes(fields) : 0)
                 .add("used_disk_dataset_uncompressed", size == null ? 0 : size.uncompressedBytes())
                 .add("used_disk_counting", evictor.isCounting() ? 1 : 0)
                 .add("mem_access_table", accessTableBytes());
     }
 
     /** Without maxdisk, commits do not track the live data. The size of the store is known anyway, but includes garbage. */
-    private long storeBytes() {
+    private long storeBytes(InfoSection.Fields fields) {
         return engine.keyspace().store() instanceof DiskStore disk
-                ? disk.fileBytes() + disk.stats().getOrDefault("memtable_bytes", 0L)
+                ? disk.fileBytes() + fields.storeStats(disk::stats).getOrDefault("memtable_bytes", 0L)
                 : 0;
     }
 

@@ -3,6 +3,7 @@ package io.cairn.server.info;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +38,7 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
         private final @Nullable CommandBatch batch;
         private final Map<String, Long> atReset;
         private final boolean resets;
+        private @Nullable Map<String, Long> storeStats;
 
         private Fields(@Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
             this.batch = batch;
@@ -47,6 +49,14 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
         /** The caller's batch, for fields that read data; null if the caller must not wait for one. */
         public @Nullable CommandBatch batch() {
             return batch;
+        }
+
+        /** Returns statistics that several fields of the section need, and collects them only once. */
+        public Map<String, Long> storeStats(Supplier<Map<String, Long>> source) {
+            if (storeStats == null) {
+                storeStats = source.get();
+            }
+            return storeStats;
         }
 
         /** Adds space-separated Redis fields that do not apply to Cairn, with the value 0. Dashboards expect them. */

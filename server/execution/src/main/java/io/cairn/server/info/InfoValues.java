@@ -1,8 +1,9 @@
 package io.cairn.server.info;
 
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.StringJoiner;
 import java.util.function.BiConsumer;
@@ -24,7 +25,11 @@ public final class InfoValues {
     public record Decimal(double value, int places) {
         @Override
         public String toString() {
-            return String.format(Locale.ROOT, "%." + places + "f", value);
+            return Double.isFinite(value)
+                    ? BigDecimal.valueOf(value)
+                            .setScale(places, RoundingMode.HALF_UP)
+                            .toPlainString()
+                    : Double.toString(value);
         }
     }
 

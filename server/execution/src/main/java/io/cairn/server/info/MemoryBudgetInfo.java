@@ -33,7 +33,7 @@ public final class MemoryBudgetInfo {
     }
 
     void add(InfoSection.Fields fields) {
-        Map<String, Long> metrics = rows.get();
+        Map<String, Long> metrics = fields.storeStats(rows);
         long rowCache = 0;
 
         for (String cache : ROW_CACHES) {

@@ -5,18 +5,20 @@ import static io.cairn.server.info.InfoValues.decimal;
 import io.cairn.server.command.admin.HotKeysCommands;
 import io.cairn.server.script.Scripts;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
 import java.lang.management.MemoryUsage;
-import java.lang.management.ThreadInfo;
 import java.lang.management.ThreadMXBean;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
 /**
@@ -28,6 +30,13 @@ public final class ProcessInfo {
     private static final long KIB = 1024;
     private static final String STATUS = "/proc/self/status";
     private static final double TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) on every Linux platform that has a JVM
+
+    /** Finding a bean takes longer than reading it. They are loaded on first use, which keeps them out of the startup. */
+    private static final class Beans {
+        static final MemoryMXBean MEMORY = ManagementFactory.getMemoryMXBean();
+        static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
+        static final List<BufferPoolMXBean> BUFFERS = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
+    }
 
     private ProcessInfo() {}
 
@@ -43,17 +52,18 @@ public final class ProcessInfo {
             Scripts scripts,
             Consumer<InfoSection.Fields> collected,
             MemoryBudgetInfo shares) {
-        long startup = kilobytesOf(STATUS, "VmRSS:") * KIB; // the data is not loaded yet
+        long startup = bytesOf(read(STATUS), "VmRSS:"); // the data is not loaded yet
+        long system = bytesOf(read("/proc/meminfo"), "MemTotal:");
         return new InfoSection("Memory", true, fields -> {
-            MemoryUsage heap = ManagementFactory.getMemoryMXBean().getHeapMemoryUsage();
+            MemoryUsage heap = Beans.MEMORY.getHeapMemoryUsage();
             long buffers = 0;
-            for (BufferPoolMXBean pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
+            for (BufferPoolMXBean pool : Beans.BUFFERS) {
                 buffers += pool.getName().equals("direct") ? pool.getMemoryUsed() : 0;
             }
-            long resident = kilobytesOf(STATUS, "VmRSS:") * KIB;
+            String status = read(STATUS);
+            long resident = bytesOf(status, "VmRSS:");
             long rss = resident > 0 ? resident : heap.getCommitted() + buffers; // an estimate without /proc
-            long peak = Math.max(rss, kilobytesOf(STATUS, "VmHWM:") * KIB);
-            long system = kilobytesOf("/proc/meminfo", "MemTotal:") * KIB;
+            long peak = Math.max(rss, bytesOf(status, "VmHWM:"));
             long data = dataset.getAsLong();
             // The whole heap is committed at the start, but its pages become resident only as it fills.
             long residentHeap = Math.max(heap.getUsed(), Math.min(heap.getCommitted(), rss));
@@ -122,10 +132,11 @@ public final class ProcessInfo {
                     .add("used_cpu_user", seconds(times, 13))
                     .add("used_cpu_sys_children", seconds(times, 16))
                     .add("used_cpu_user_children", seconds(times, 15));
-            ThreadTimes loops = threads("io-");
-            kernelMicros.accumulate(loops.micros() - loops.userMicros());
+            long loopMicros = threadMicros("io-");
+            long userMicros = Math.min(loopMicros, threadMicros("io-", Beans.THREADS::getThreadUserTime));
+            kernelMicros.accumulate(loopMicros - userMicros);
             fields.add("used_cpu_sys_main_thread", micros(kernelMicros.get()))
-                    .add("used_cpu_user_main_thread", micros(loops.userMicros()));
+                    .add("used_cpu_user_main_thread", micros(userMicros));
         });
     }
 
@@ -139,21 +150,25 @@ public final class ProcessInfo {
         return index < times.length ? (long) (Long.parseLong(times[index]) * 1000 / TICKS_PER_SECOND) : 0;
     }
 
-    /** Total and user-mode CPU time of a group of threads. */
-    record ThreadTimes(long micros, long userMicros) {}
-
     /** CPU time of the threads with the given name prefix. The event loops correspond to the Redis main thread. */
-    static ThreadTimes threads(String prefix) {
-        ThreadMXBean bean = ManagementFactory.getThreadMXBean();
-        long all = 0;
-        long user = 0;
-        for (ThreadInfo thread : bean.getThreadInfo(bean.getAllThreadIds())) {
-            if (thread != null && thread.getThreadName().startsWith(prefix)) {
-                all += Math.max(0, bean.getThreadCpuTime(thread.getThreadId()));
-                user += Math.max(0, bean.getThreadUserTime(thread.getThreadId()));
+    static long threadMicros(String prefix) {
+        return threadMicros(prefix, Beans.THREADS::getThreadCpuTime);
+    }
+
+    @SuppressWarnings("deprecation") // Java 17 has no Thread.threadId
+    private static long threadMicros(String prefix, LongUnaryOperator nanosOfThread) {
+        ThreadGroup root = Thread.currentThread().getThreadGroup();
+        while (root.getParent() != null) {
+            root = root.getParent();
+        }
+        Thread[] threads = new Thread[2 * Beans.THREADS.getThreadCount()];
+        long nanos = 0;
+        for (int i = root.enumerate(threads) - 1; i >= 0; i--) {
+            if (threads[i].getName().startsWith(prefix)) {
+                nanos += Math.max(0, nanosOfThread.applyAsLong(threads[i].getId()));
             }
         }
-        return new ThreadTimes(all / 1000, Math.min(user, all) / 1000);
+        return nanos / 1000;
     }
 
     private static InfoValues.Decimal micros(long micros) {
@@ -161,7 +176,7 @@ public final class ProcessInfo {
     }
 
     private static String percent(long part, long whole) {
-        return String.format(Locale.ROOT, "%.2f%%", whole == 0 ? 0 : 100.0 * part / whole);
+        return decimal(whole == 0 ? 0 : 100.0 * part / whole, 2) + "%";
     }
 
     private static InfoValues.Decimal ratio(long part, long whole) {
@@ -175,26 +190,25 @@ public final class ProcessInfo {
 
     /** The fields of {@code /proc/self/stat}, indexed from 0. The second, which may contain spaces, is replaced. */
     private static String[] statFields() {
-        try {
-            String stat = Files.readString(Path.of("/proc/self/stat"));
-            return ("pid - " + stat.substring(stat.lastIndexOf(')') + 2)).split(" ");
-        } catch (IOException e) {
-            return new String[0]; // not Linux: INFO shows zeroes
-        }
+        String stat = read("/proc/self/stat");
+        return ("pid -" + stat.substring(stat.lastIndexOf(')') + 1)).split(" ");
     }
 
-    private static long kilobytesOf(String file, String field) {
-        try {
-            List<String> lines = Files.readAllLines(Path.of(file));
-            for (String line : lines) {
-                if (line.startsWith(field)) {
-                    return Long.parseLong(line.replaceAll("[^0-9]", ""));
-                }
-            }
+    private static long bytesOf(String text, String field) {
+        int at = text.indexOf(field);
+        return at < 0
+                ? 0
+                : KIB
+                        * Long.parseLong(text.substring(at + field.length(), text.indexOf("kB", at))
+                                .strip());
+    }
+
+    private static String read(String file) {
+        try (InputStream in = Files.newInputStream(Path.of(file))) {
+            return new String(in.readNBytes(Integer.MAX_VALUE), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
-            return 0; // not Linux: INFO shows zeroes
+            return ""; // not Linux: INFO shows zeroes
         }
-        return 0;
     }
 
     static String human(long bytes) {
@@ -208,6 +222,6 @@ public final class ProcessInfo {
             value /= KIB;
             unit++;
         }
-        return String.format(Locale.ROOT, "%.2f%s", value, units[unit]);
+        return decimal(value, 2) + units[unit];
     }
 }

@@ -145,8 +145,7 @@ public final class ServerInfo {
     public InfoSection stats(List<InfoSection> more) {
         return new InfoSection("Stats", true, fields -> {
             Rates.Rate rate = rates.rate();
-            LoopTime loops = new LoopTime(
-                    counters.batches.sum(), ProcessInfo.threads("io-").micros());
+            LoopTime loops = new LoopTime(counters.batches.sum(), ProcessInfo.threadMicros("io-"));
             fields.add("total_connections_received", counters.connectionsReceived.sum())
                     .add("total_commands_processed", counters.calls())
                     .add("instantaneous_ops_per_sec", Math.round(rate.commands()))
@@ -187,9 +186,7 @@ public final class ServerInfo {
                     .add("instantaneous_eventloop_cycles_per_sec", Math.round(rate.eventLoopCycles()))
                     .add("instantaneous_eventloop_duration_usec", microsPerCycle(loops))
                     .add("eventloop_duration_cmd_sum", counters.nanos() / 1000)
-                    .total(
-                            "expire_cycle_cpu_milliseconds",
-                            ProcessInfo.threads("janitor").micros() / 1000)
+                    .total("expire_cycle_cpu_milliseconds", ProcessInfo.threadMicros("janitor") / 1000)
                     .add("stream_command_errors", counters.streamErrors.sum());
             long noted = tracked(Tracking::count); // a key tracked by two clients counts twice
             fields.add("tracking_total_keys", noted)
