@@ -2,6 +2,7 @@ package io.cairn.bench;
 
 import io.cairn.bench.cluster.ClusterCommand;
 import io.cairn.bench.cluster.GroupCommand;
+import io.cairn.bench.commands.CommandsCommand;
 import io.cairn.bench.compare.CompareCommand;
 import io.cairn.bench.compare.EventLoopsCommand;
 import io.cairn.bench.compare.LargeCommand;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Model.OptionSpec;
         subcommands = {
             ReportCommand.class,
             CompareCommand.class,
+            CommandsCommand.class,
             EventLoopsCommand.class,
             ScaleCommand.class,
             ApplicationsCommand.class,

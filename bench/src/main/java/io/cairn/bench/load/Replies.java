@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to one thread.</i>
  */
-final class Replies {
+public final class Replies {
     private final StringBuilder line = new StringBuilder();
     private long elements; // The array elements still expected.
     private long skipped; // The bytes of a bulk string still expected.
@@ -16,7 +16,7 @@ final class Replies {
     private @Nullable String error;
 
     /** Consumes the input and returns the number of replies that it completes. */
-    int read(ByteBuffer in) {
+    public int read(ByteBuffer in) {
         int ended = 0;
         while (in.hasRemaining()) {
             if (skipped > 0) {
@@ -76,8 +76,7 @@ final class Replies {
     }
 
     /** Returns the first error reply, or null. */
-    @Nullable
-    String error() {
+    public @Nullable String error() {
         return error;
     }
 }

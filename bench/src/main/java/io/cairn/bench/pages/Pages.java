@@ -58,7 +58,7 @@ public final class Pages {
     }
 
     /** Starts a server to obtain the command declarations, because some are bound to live components. */
-    private static List<Command> commands() throws IOException {
+    public static List<Command> commands() throws IOException {
         try (Scratch scratch = Scratch.create()) {
             Configuration configuration = new Configuration();
             ConfigFile.load(

@@ -278,6 +278,13 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
+    void comparesTheCostOfCommands() {
+        String printed = print("commands --window-millis 1 --memory-budget 1gb");
+        assertTrue(printed.contains("87 workloads without +: geometric mean "), printed);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));
@@ -292,6 +299,7 @@ class RunnerIT {
                 "report --steps unknown",
                 "report --render --steps group",
                 "applications --hot-sizes 50",
+                "commands --workloads unknown",
                 "event-loops --loops 0",
                 "event-loops --mode redis",
                 "large-data --requests 1000",
