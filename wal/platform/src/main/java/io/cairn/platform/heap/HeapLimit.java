@@ -102,7 +102,7 @@ public enum HeapLimit {
     /** The table of key locks, which is part of the server itself. */
     KEY_LOCKS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(2)),
     /** The cache of word stems, which is part of the server itself. */
-    STEMS(Kind.THRESHOLD, ofHeap(1, 128).atMostMib(1)),
+    STEMS(Kind.THRESHOLD, ofSpare(1, 48).atMostMib(4)),
     /** The lowest limit for the buffers of all clients, which are part of {@link #CLIENTS}. */
     CLIENT_BUFFERS(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(32)),
     /** The large rows that trigger a flush. They are part of {@link #CLIENTS}. */

@@ -126,7 +126,7 @@ final class Indexer implements AutoCloseable {
         long work = open.indexMissed(reader, backlog.maxWorkBytes());
         // Nothing waits for the pending keys of a replica that catches up, and they may yet become part of its gap.
         if (context.primary() || open.pending().gap() == null) {
-            work += open.indexPending(reader, backlog.maxWorkBytes() / 2, idleRounds == IDLE_ROUNDS);
+            work += open.indexPending(reader, backlog.maxWorkBytes(), idleRounds == IDLE_ROUNDS);
         }
         open.maintain();
         return work;

@@ -20,6 +20,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 import org.apache.lucene.index.DirectoryReader;
 import org.apache.lucene.util.IOUtils;
 import org.jspecify.annotations.Nullable;
@@ -158,6 +159,16 @@ final class OpenIndex implements Closeable {
             return 0;
         }
         Turn turn = index(reader, List.copyOf(due.keySet()), maxBytes);
+        if (turn.bytes() > maxBytes / 4 && turn.indexed().size() == due.size() && !isBuilding()) {
+            // Few large documents fill the backlog, so those that have arrived meanwhile join the same segment.
+            List<String> more = new ArrayList<>();
+            for (PendingWrite write : pending.due(true)) {
+                if (due.putIfAbsent(write.key(), write) == null) {
+                    more.add(write.key());
+                }
+            }
+            turn = turn.and(index(reader, more, maxBytes - turn.bytes()));
+        }
         publish(turn.indexed().stream().map(due::get).toList(), times);
         turn.locked().stream().map(due::get).forEach(pending::postpone);
         return turn.bytes() + times.size();
@@ -234,7 +245,14 @@ final class OpenIndex implements Closeable {
         }
     }
 
-    private record Turn(List<String> indexed, List<String> locked, long bytes) {}
+    private record Turn(List<String> indexed, List<String> locked, long bytes) {
+        Turn and(Turn next) {
+            return new Turn(
+                    Stream.concat(indexed.stream(), next.indexed.stream()).toList(),
+                    Stream.concat(locked.stream(), next.locked.stream()).toList(),
+                    bytes + next.bytes);
+        }
+    }
 
     /**
      * Indexes the first of some distinct keys. It skips locked ones, so that a long script delays no other writers. The

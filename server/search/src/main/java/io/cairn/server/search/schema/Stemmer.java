@@ -2,8 +2,12 @@ package io.cairn.server.search.schema;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.platform.heap.HeapLimit;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Locale;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 import org.tartarus.snowball.SnowballStemmer;
 import org.tartarus.snowball.ext.ArabicStemmer;
@@ -42,14 +46,25 @@ import org.tartarus.snowball.ext.YiddishStemmer;
  */
 public final class Stemmer {
     private static final int MAX_CACHED_BYTES = 20;
-    private static final int ENTRY_BYTES = 128;
+    private static final int HEADER_BYTES = 3;
 
-    /** Recent stems by the hash of their words, because most words recur. A race only repeats the work. */
-    private static final @Nullable Stem[] RECENT =
-            new Stem[Integer.highestOneBit((int) HeapLimit.STEMS.bytes() / ENTRY_BYTES)];
+    /** The heap of a slot with the longest word. */
+    private static final int ENTRY_BYTES = 44;
 
-    private record Stem(Class<?> algorithm, String word, String stem) {}
+    /**
+     * Recent stems by the hash of their words, because most words recur. A race only repeats the work.
+     *
+     * <pre>
+     *   entry := language(1) word length(1) kept(1) word ending    the stem: the kept bytes of the word, and the ending
+     * </pre>
+     */
+    private static final AtomicReferenceArray<byte @Nullable []> RECENT =
+            new AtomicReferenceArray<>((int) HeapLimit.STEMS.bytes() / ENTRY_BYTES);
 
+    /** The algorithms in use, whose positions identify the languages in the cache. */
+    private static final CopyOnWriteArrayList<Class<?>> ALGORITHMS = new CopyOnWriteArrayList<>();
+
+    private final byte algorithm;
     private final SnowballStemmer snowball;
 
     /**
@@ -89,22 +104,46 @@ public final class Stemmer {
             case "yiddish" -> new YiddishStemmer();
             default -> throw SearchErrors.unsupported("the language " + language);
         };
+        ALGORITHMS.addIfAbsent(snowball.getClass());
+        algorithm = (byte) ALGORITHMS.indexOf(snowball.getClass());
     }
 
     /** Returns the stem of a word in lower case. Both are byte strings. */
     public String stem(String word) {
-        int slot = word.hashCode() & (RECENT.length - 1);
-        Stem known = RECENT[slot];
-        if (known != null
-                && known.algorithm() == snowball.getClass()
-                && known.word().equals(word)) {
-            return known.stem();
+        int slot = (int) ((Integer.toUnsignedLong(word.hashCode() * 0x9E3779B9) * RECENT.length()) >>> Integer.SIZE);
+        byte[] known = RECENT.get(slot);
+        if (known != null && isFor(known, word)) {
+            String kept = word.substring(0, known[2]);
+            int ending = HEADER_BYTES + word.length();
+            return ending == known.length
+                    ? kept
+                    : kept + new String(known, ending, known.length - ending, StandardCharsets.ISO_8859_1);
         }
         String stem = compute(word);
         if (word.length() <= MAX_CACHED_BYTES) {
-            RECENT[slot] = new Stem(snowball.getClass(), word, stem.equals(word) ? word : stem);
+            RECENT.setRelease(slot, entry(ByteText.bytes(word), ByteText.bytes(stem)));
         }
         return stem;
+    }
+
+    private boolean isFor(byte[] entry, String word) {
+        boolean isEqual = entry[0] == algorithm && entry[1] == word.length();
+        for (int i = 0; isEqual && i < word.length(); i++) {
+            isEqual = entry[HEADER_BYTES + i] == (byte) word.charAt(i);
+        }
+        return isEqual;
+    }
+
+    private byte[] entry(byte[] word, byte[] stem) {
+        int differs = Arrays.mismatch(word, stem);
+        int kept = differs < 0 ? word.length : differs;
+        return ByteBuffer.allocate(HEADER_BYTES + word.length + stem.length - kept)
+                .put(algorithm)
+                .put((byte) word.length)
+                .put((byte) kept)
+                .put(word)
+                .put(stem, kept, stem.length - kept)
+                .array();
     }
 
     private String compute(String word) {
