@@ -226,7 +226,7 @@ public final class Collector {
         long bytes = 0;
         long keyBytes = 0;
         boolean isLarge = false;
-        try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH_ONCE)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 rows.add(key);

@@ -29,6 +29,9 @@ import java.util.Objects;
  * <p><i>Immutable.</i>
  */
 final class RangeRemovals {
+    /** The length of a range is not known in advance. One that reaches this many members may cover the whole set. */
+    private static final int LONG_RANGE_MEMBERS = 1024;
+
     private RangeRemovals() {}
 
     static List<Command> commands() {
@@ -71,13 +74,15 @@ final class RangeRemovals {
                 while ((hasMore = cursor.next()) && !(slices.isFull() && MetaRow.inRows(row))) {
                     Scored member = cursor.current();
                     members.add(member);
+                    if (members.size() == LONG_RANGE_MEMBERS) {
+                        batch.needs().expectRows(2 * SortedSets.size(row));
+                    }
                     slices.add(member.member().length);
                 }
             }
             if (members.isEmpty()) {
                 return removed;
             }
-            batch.needs().expectChanges(2L * members.size(), 0);
             SortedSetEdit edit = new SortedSetEdit(batch, call.db(), key, row);
             edit.removeAll(members);
             edit.finish();
