@@ -3,6 +3,9 @@ package io.cairn.engine.maintenance;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
@@ -16,6 +19,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.engine.types.element.ElementRows;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
@@ -41,6 +45,13 @@ class CollectorTest {
             CommittableBatch batch = new CommittableBatch(context, true);
             batch.begin(1);
             long version = batch.rows().newVersion();
+            byte[] key = {'k'};
+            batch.tryLock(0, key);
+            batch.set(0, key, ElementRows.meta(ValueType.SET, Encoding.HASHTABLE, MetaRow.NO_EXPIRY, version, 1));
+            batch.commit(); // the rows of a version that ends in its first batch are never written
+            batch.begin(1);
+            batch.tryLock(0, key);
+            batch.set(0, key, null);
             byte[] row = ByteBuffer.allocate(12).putLong(version).array();
             batch.rows().put(Family.ROWS, row, row);
             observer.set(step -> {

@@ -40,7 +40,7 @@ final class ListRows {
     private static final int HEAD = 8;
     private static final int COUNT = 16;
     private static final int PAYLOAD = 24;
-    private static final int BLOCKS_OF_SHORT_SEARCH = 8;
+    private static final int BLOCKS_OF_SHORT_SEARCH = 32;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final CommandBatch batch;

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.engine.keyspace.state.OldestDeliveries;
 import io.cairn.engine.keyspace.state.OldestDeliveries.Delivery;
 import io.cairn.engine.keyspace.state.OldestDeliveries.Head;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -122,12 +123,17 @@ public final class ClaimOrder {
     }
 
     /** @param former what is still true if the batch discards its changes */
-    @SuppressWarnings("ReferenceEquality") // it asks whether the head has been replaced
     private void remember(Head head, @Nullable Head former) {
         if (!batch.isDryRun()) { // which holds no lock
             OldestDeliveries.Group name = group.identity();
             known.put(name, head);
-            batch.rows().whenDiscarded(stream.version, () -> known.put(name, known.get(name) == head ? former : null));
+            // A long transaction must not retain the heads that the cache has dropped.
+            WeakReference<Head> added = new WeakReference<>(head);
+            WeakReference<@Nullable Head> before = new WeakReference<>(former);
+            batch.rows().whenDiscarded(stream.version, () -> {
+                Head current = known.get(name);
+                known.put(name, current != null && added.refersTo(current) ? before.get() : null);
+            });
         }
     }
 }

@@ -34,7 +34,7 @@ public final class StoredStream {
     private static final int FEW = 64;
 
     /** A trim copies what remains if it deletes at least this many entries, and this many for each row that it copies. */
-    private static final int MIN_ABANDONED = 1024;
+    private static final int MIN_ABANDONED = 8192; // the old version costs a range tombstone
 
     private static final int ABANDONED_PER_COPY = 4;
 

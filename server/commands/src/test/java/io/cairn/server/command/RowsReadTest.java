@@ -120,9 +120,11 @@ class RowsReadTest {
         Path data = Files.createDirectory(directory.resolve("size-" + size));
         try (Node node = new Node(counted(RowStore.class, new MemoryRowStore()), data, () -> now[0], new Random(1))) {
             for (int i = 1; i <= size; i++) {
-                for (String line : List.of(
-                        "HSET h m# v", "SADD s m#", "ZADD z # m#", "RPUSH l m#", "XADD x # f v", "XADD y # f v")) {
+                for (String line : List.of("HSET h m# v", "SADD s m#", "ZADD z # m#", "RPUSH l m#", "XADD x # f v")) {
                     node.call(line.replace("#", Integer.toString(i)).split(" "));
+                }
+                for (int sequence = 0; sequence < 5; sequence++) {
+                    node.call("XADD", "y", i + "-" + sequence, "f", "v");
                 }
                 node.call("SADD", "few", "m" + i % 200);
             }

@@ -79,6 +79,7 @@ class WholeCollectionsTest extends CommandScript {
         add("SETRANGE key #0000 x", 1, 20);
         assertEquals(19 * 4L, call("BITCOUNT key"));
         add("SETRANGE key 5 x", 0, 1);
+        call("HTTL hash FIELDS 1 f7");
         long blocks = blocksRead();
         assertEquals(20 * 4L, call("BITCOUNT key"));
         call("GET key");

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the shortcuts for long streams with the results of visiting every entry. */
 class LongStreamsTest extends CommandScript {
-    private static final int ENTRIES = 2000;
+    private static final int ENTRIES = 8400;
 
     private void fill(int pending) {
         for (int i = 1; i <= ENTRIES; i++) {
