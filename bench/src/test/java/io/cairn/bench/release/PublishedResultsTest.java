@@ -62,6 +62,7 @@ class PublishedResultsTest {
             default -> 2;
         };
         return command.replace("--seconds 10", "--seconds " + seconds)
+                .replace("--parts files,", "--parts ")
                 .replace("--requests 6000000", "--requests 300000")
                 .replace("--warmup 10", "--warmup 3 --peer-warmup 1")
                 .replace("--warmup 40", "--warmup 12 --peer-warmup 5");
