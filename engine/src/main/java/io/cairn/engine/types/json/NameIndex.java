@@ -1,10 +1,14 @@
 package io.cairn.engine.types.json;
 
+import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.heap.HeapLimit;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -179,30 +183,48 @@ final class NameIndex {
 
     /** Collects the names of a new object. It keeps 128 bits of each digest, which tell all names apart. */
     static final class Builder {
-        private long[] digests = new long[8];
+        /** The digest and the entry of a member. */
+        private static final int MEMBER_BYTES = 3 * Long.BYTES;
+
+        private static final long MAX_MEMBERS = HeapLimit.JSON_NAMES.bytes() / MEMBER_BYTES;
+
+        /** Doubling a single array would take three times the heap. */
+        private static final int PART_MEMBERS = 32;
+
+        private final List<long[]> parts = new ArrayList<>();
         private int count;
 
         void add(byte[] text, int from, int to) {
-            if (2 * count == digests.length) {
-                digests = Arrays.copyOf(digests, 4 * count);
+            if (count >= MAX_MEMBERS) {
+                throw new StorageException("OOM the index of a JSON object with more than " + MAX_MEMBERS
+                        + " members does not fit into the heap: raise memory-budget");
             }
-            digest(text, from, to).asLongBuffer().get(digests, 2 * count++, 2);
+            if (count % PART_MEMBERS == 0) {
+                parts.add(new long[2 * PART_MEMBERS]);
+            }
+            digest(text, from, to).asLongBuffer().get(parts.get(count / PART_MEMBERS), 2 * (count % PART_MEMBERS), 2);
+            count++;
         }
 
-        /** Returns the entries of the index, or throws if two names are equal. */
+        private long word(int position, int index) {
+            return parts.get(position / PART_MEMBERS)[2 * (position % PART_MEMBERS) + index];
+        }
+
+        /** Returns the entries of the index, or throws if two names are equal. It can be called once. */
         long[] entries() {
             long[] entries = new long[count];
-            Arrays.setAll(entries, position -> entry(digests[2 * position], position));
+            Arrays.setAll(entries, position -> entry(word(position, 0), position));
             Arrays.sort(entries);
             for (int i = 1; i < count; i++) {
                 for (int earlier = i - 1; earlier >= 0 && hash(entries[earlier]) == hash(entries[i]); earlier--) {
-                    int one = 2 * (int) entries[earlier];
-                    int other = 2 * (int) entries[i];
-                    if (Arrays.equals(digests, one, one + 2, digests, other, other + 2)) {
+                    int one = (int) entries[earlier];
+                    int other = (int) entries[i];
+                    if (word(one, 0) == word(other, 0) && word(one, 1) == word(other, 1)) {
                         throw duplicateName();
                     }
                 }
             }
+            parts.clear();
             return entries;
         }
     }

@@ -10,6 +10,7 @@ import io.cairn.server.heap.CommandForm.Mark;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.RunningServer;
@@ -23,6 +24,8 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -191,5 +194,29 @@ final class BeyondHeapIT {
         primary.text("DEBUG", "SET-ACTIVE-EXPIRE", "1");
         Await.await(
                 "the deletion of the fields", () -> replica.text("HLEN", "big").equals("1"));
+    }
+
+    @Test
+    @Tag("full")
+    void aFullResyncNamesTheRemedyForAJsonObjectWithTooManyMembers() throws IOException {
+        Node primary =
+                testbed.add(Program.CAIRN.withOptions("-Xmx1g"), "--save", "").start();
+        primary.text("JSON.SET", "big", "$", objectOf(1_300_000));
+        Node replica = testbed.add(DatasetCopies.SMALL, "--save", "").startAsReplicaOf(primary);
+        Await.awaitText("members does not fit into the heap: raise memory-budget", replica::log);
+        assertEquals("down", replica.field("master_link_status"));
+
+        Node other =
+                testbed.add(Program.CAIRN.withOptions("-Xmx1g"), "--save", "").start();
+        other.text("JSON.SET", "big", "$", objectOf(550_000));
+        replica.follow(other);
+        Await.awaitInSync(other::info, replica::info);
+        assertEquals("[549999]", replica.text("JSON.GET", "big", "$.m549999"));
+    }
+
+    private static String objectOf(int members) {
+        return IntStream.range(0, members)
+                .mapToObj(i -> "\"m" + i + "\":" + i)
+                .collect(Collectors.joining(",", "{", "}"));
     }
 }

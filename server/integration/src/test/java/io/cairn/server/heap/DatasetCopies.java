@@ -54,7 +54,11 @@ final class DatasetCopies {
         boolean isRedis = dataset.content().isInRedis();
         try (Node source = addReference(isRedis).start();
                 RemoteSubject client = new RemoteSubject(source.port());
-                Node replica = add(SMALL);
+                // Loading a JSON object needs heap for each member, which a test of its own covers.
+                Node replica = add(
+                        dataset.equals(new LargeDataset(LargeContent.JSON_OBJECT, LargeDataset.SHORT))
+                                ? LARGE
+                                : SMALL);
                 Node primary = add(SMALL)) {
             dataset.load(client);
             replica.startAsReplicaOf(source);

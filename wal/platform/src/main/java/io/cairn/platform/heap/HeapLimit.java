@@ -121,6 +121,8 @@ public enum HeapLimit {
     LONG_MEMBERS(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(64)),
     /** The decompressed nodes of a serialized list that are buffered to count its elements. */
     LIST_NODES(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
+    /** The names of one JSON object while its index is built. */
+    JSON_NAMES(Kind.THRESHOLD, ofSpare(5, 8)),
     /** The hash templates of an RDB that is being read. */
     HASH_TEMPLATES(Kind.THRESHOLD, ofHeap(1, 16)),
     /** The key names of an imported AOF file. No client is served meanwhile. */
