@@ -41,14 +41,14 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.0</archunit.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <chartjs.version>4.5.1</chartjs.version>
     <embedded-redis.version>1.4.4</embedded-redis.version>
     <errorprone.version>2.42.0</errorprone.version>
-    <gson.version>2.14.0</gson.version>
+    <gson.version>2.15.0</gson.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <jackson.version>3.3.0</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
     <jcstress.version>0.16</jcstress.version>
     <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
@@ -56,17 +56,17 @@
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
     <lincheck.version>3.7</lincheck.version>
-    <logback.version>1.6.8</logback.version>
+    <logback.version>1.6.10</logback.version>
     <hash4j.version>0.31.0</hash4j.version>
     <lucene.version>9.12.3</lucene.version>
-    <lz4.version>1.14.1</lz4.version>
-    <netty.version>4.2.21.Final</netty.version>
+    <lz4.version>1.17.1</lz4.version>
+    <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.3</nullaway.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
     <picocli.version>4.7.7</picocli.version>
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <redisson.version>4.7.0</redisson.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
 
     <!-- bin/cairn-test runs the lints in another build directory, at the same time as the tests. -->

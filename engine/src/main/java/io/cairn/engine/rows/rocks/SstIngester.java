@@ -446,8 +446,7 @@ public final class SstIngester {
     }
 
     private void ingest(Family family, List<Path> files) throws RocksDBException {
-        try (IngestExternalFileOptions moving =
-                new IngestExternalFileOptions().setMoveFiles(true).setWriteGlobalSeqno(false)) {
+        try (IngestExternalFileOptions moving = new IngestExternalFileOptions().setMoveFiles(true)) {
             database.db()
                     .ingestExternalFile(
                             database.handle(family),
