@@ -79,7 +79,7 @@ final class Checks {
             findings.problem(
                     "neither " + source + " nor " + move.successor() + " is a Cairn server", "check the addresses");
         }
-        if (source.info("cluster").has("group_enabled")) {
+        if (source.info("cluster").isGroup()) {
             findings.problem(
                     source + " is a node of a standalone group",
                     "convert the group to one node first, as in \"Migrate back\" in docs/start/migration.md");
@@ -104,10 +104,10 @@ final class Checks {
     }
 
     private void checkSource() throws IOException {
-        ReplicationState state = source.state();
+        InfoFields state = source.state();
         if (!state.isPrimary()) {
             findings.problem(source + " is a replica", "give its primary as the source");
-        } else if (!state.info().text("master_failover_state").equals("no-failover")) {
+        } else if (!state.text("master_failover_state").equals("no-failover")) {
             findings.problem(source + " has a FAILOVER in progress", "wait for its end");
         }
         if (source.directive("replica-read-only").equals("no")) {
@@ -116,7 +116,7 @@ final class Checks {
         if (source.number("min-replicas-to-ack") > 0) {
             findings.problem(
                     source + " is a member of a quorum, and would refuse its new primary", "set min-replicas-to-ack 0");
-        } else if (!state.info().text("quorum_state").matches("ok|")) {
+        } else if (!state.text("quorum_state").matches("ok|")) {
             findings.problem(
                     source + " waits for the other members of its former quorum",
                     "if it was their primary, run QUORUM FORCE");
@@ -137,7 +137,7 @@ final class Checks {
 
     private void checkSettings(Participant target) throws IOException {
         InfoFields cluster = target.info("cluster");
-        if (cluster.has("group_enabled") != move.isToGroup()) {
+        if (cluster.isGroup() != move.isToGroup()) {
             findings.problem(
                     target + (move.isToGroup() ? " lacks" : " has") + " group-enabled yes",
                     "give either one standalone server, or all nodes of a group");
@@ -175,9 +175,9 @@ final class Checks {
 
     /** A target loses its data when it is attached, so that must be a copy. */
     private void checkData(Participant target) throws IOException {
-        ReplicationState state = target.state();
-        if (state.info().has("link_refused_reason")) {
-            findings.problem(target + " refuses its primary", state.info().text("link_refused_reason"));
+        InfoFields state = target.state();
+        if (state.has("link_refused_reason")) {
+            findings.problem(target + " refuses its primary", state.text("link_refused_reason"));
         } else if (!state.isPrimary()) {
             if (!target.follows(source) && !target.follows(move.upstreamOf(target))) {
                 findings.problem(target + " is a replica of another server", "start it empty and without replicaof");
@@ -202,8 +202,8 @@ final class Checks {
     }
 
     /** A target that restarts during the copy is a primary again if its role was not saved. */
-    private boolean isUnchangedCopy(ReplicationState target) throws IOException {
-        String former = target.info().text("master_replid2");
+    private boolean isUnchangedCopy(InfoFields target) throws IOException {
+        String former = target.text("master_replid2");
         return target.applied(former) == target.offset() && source.state().applied(former) >= target.offset();
     }
 }

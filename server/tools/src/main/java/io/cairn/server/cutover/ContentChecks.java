@@ -206,7 +206,7 @@ final class ContentChecks {
     private void checkCopySize(Participant target) throws IOException {
         InfoFields info = target.info("default");
         boolean isOnDisk = info.text("engine").equals("rocksdb");
-        if (info.text("role").equals("slave")) {
+        if (info.isReplica()) {
             checkLimit(
                     target,
                     isOnDisk,

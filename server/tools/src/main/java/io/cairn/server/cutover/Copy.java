@@ -82,21 +82,21 @@ final class Copy {
         TransferRate rate = new TransferRate();
         TimeLimit deadline = new TimeLimit(move.timeoutMillis());
         while (true) {
-            ReplicationState state = healthyState(target);
-            ReplicationState primary = upstream.state();
-            if (state.isLinkUp() && state.id().equals(move.source().state().id())) {
+            InfoFields state = healthyState(target);
+            InfoFields primary = upstream.state();
+            if (state.isLinkUp()
+                    && state.replicationId().equals(move.source().state().replicationId())) {
                 return;
             }
             if (state.isResyncing()) {
-                long bytes = state.info().number("master_sync_read_bytes");
-                rate.add(clock.elapsedMillis(), bytes, snapshotBytes(state.info(), upstream));
+                long bytes = state.number("master_sync_read_bytes");
+                rate.add(clock.elapsedMillis(), bytes, snapshotBytes(state, upstream));
                 progress = rate.ofSnapshot();
             } else {
                 progress = "waiting for " + target + " to start its resync";
             }
             if (state.isResyncing()
-                    || primary.info().values().values().stream()
-                            .anyMatch(value -> value.contains("state=wait_bgsave"))) {
+                    || primary.values().values().stream().anyMatch(value -> value.contains("state=wait_bgsave"))) {
                 deadline = new TimeLimit(move.timeoutMillis());
             } else if (deadline.hasPassed()) {
                 throw new ToolException(
@@ -139,7 +139,7 @@ final class Copy {
         TransferRate rate = new TransferRate();
         boolean hasWarned = false;
         while (true) {
-            ReplicationState goal = move.source().state();
+            InfoFields goal = move.source().state();
             if (new TimeLimit(Math.min(MAX_LAG_MILLIS, move.maxPauseMillis() / 2))
                     .await(() -> healthyState(target).includes(goal))) {
                 return;
@@ -147,7 +147,7 @@ final class Copy {
             awaitLink(target);
             rate.add(
                     clock.elapsedMillis(),
-                    target.state().applied(goal.id()),
+                    target.state().applied(goal.replicationId()),
                     move.source().state().offset());
             progress = rate.ofStream();
             if (rate.isLosing() && !hasWarned) {
@@ -159,30 +159,29 @@ final class Copy {
     }
 
     /** Returns the state of a replica, or fails if waiting for it would not help. */
-    private static ReplicationState healthyState(Participant target) throws IOException {
-        ReplicationState state = target.state();
-        InfoFields info = state.info();
+    private static InfoFields healthyState(Participant target) throws IOException {
+        InfoFields state = target.state();
         if (state.isPrimary()) {
             throw new ToolException(target + " is no longer a replica", "repeat this command");
         }
         if (state.isResyncing()) {
             return state;
         }
-        String retry = "repeat its REPLICAOF " + info.text("master_host") + " " + info.text("master_port")
+        String retry = "repeat its REPLICAOF " + state.text("master_host") + " " + state.text("master_port")
                 + ", and then this command";
         for (String field : List.of(
                 "link_snapshot_rejected", "link_full_remedy", "link_waits_for_disk_bytes", "link_refused_reason")) {
-            if (!state.isLinkUp() && info.has(field)) {
+            if (!state.isLinkUp() && state.has(field)) {
                 throw new ToolException(
-                        target + " cannot complete its resync (" + field + ": " + info.text(field) + ")",
+                        target + " cannot complete its resync (" + field + ": " + state.text(field) + ")",
                         "remove the cause, " + retry);
             }
         }
         for (String kind : List.of("apply_stopped", "diverged")) {
-            if (info.has(kind + "_command")) {
+            if (state.has(kind + "_command")) {
                 throw new ToolException(
-                        target + " could not execute " + info.text(kind + "_command") + ": "
-                                + info.text(kind + "_reason"),
+                        target + " could not execute " + state.text(kind + "_command") + ": "
+                                + state.text(kind + "_reason"),
                         "stop such writes, " + retry);
             }
         }

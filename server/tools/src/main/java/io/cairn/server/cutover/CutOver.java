@@ -1,6 +1,7 @@
 package io.cairn.server.cutover;
 
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -53,7 +54,7 @@ final class CutOver {
             throw new ToolException(source + " is no longer a primary", "repeat this command");
         }
         TimeLimit pause = new TimeLimit(move.maxPauseMillis());
-        ReplicationState last;
+        InfoFields last;
         boolean mayLackAof;
         try {
             last = pauseAndFence(pause);
@@ -80,14 +81,14 @@ final class CutOver {
     }
 
     /** Returns the final state of the source, or null if the successor does not reach it in time. */
-    private @Nullable ReplicationState pauseAndFence(TimeLimit pause) throws IOException, InterruptedException {
+    private @Nullable InfoFields pauseAndFence(TimeLimit pause) throws IOException, InterruptedException {
         source.change("CLIENT", "PAUSE", Long.toString(move.maxPauseMillis() + PAUSE_MARGIN_MILLIS), "WRITE");
         if (!awaitSuccessor(source.state(), pause)) {
             return null;
         }
         source.change("REPLICAOF", successor.address().host(), "0");
         source.saveDemotion(); // a refusal recurs, and is reported, when the final role is saved
-        ReplicationState last = source.state();
+        InfoFields last = source.state();
         if (!awaitSuccessor(last, pause)) {
             return null;
         }
@@ -99,7 +100,7 @@ final class CutOver {
         return last;
     }
 
-    private boolean awaitSuccessor(ReplicationState goal, TimeLimit deadline) throws IOException, InterruptedException {
+    private boolean awaitSuccessor(InfoFields goal, TimeLimit deadline) throws IOException, InterruptedException {
         return deadline.await(() -> successor.state().includes(goal));
     }
 
@@ -111,9 +112,9 @@ final class CutOver {
     /** Continues after an earlier run has demoted the source. Returns false if the source is the primary again. */
     boolean resume() throws IOException, InterruptedException {
         claim();
-        ReplicationState last = source.state();
+        InfoFields last = source.state();
         if (last.isFenced()) {
-            String host = last.info().text("master_host");
+            String host = last.text("master_host");
             if (!host.equalsIgnoreCase(successor.address().host())) {
                 throw new ToolException(
                         source + " was demoted for a server on " + host + ", which may be the primary now",
@@ -122,10 +123,10 @@ final class CutOver {
             boolean isComplete = awaitSuccessor(last, new TimeLimit(move.maxPauseMillis()))
                     && !hasSkippedCommands()
                     && !new TargetFiles(successor).mayLackAof();
-            ReplicationState next = successor.state();
-            boolean isItsReplica = next.id().equals(last.id())
+            InfoFields next = successor.state();
+            boolean isItsReplica = next.replicationId().equals(last.replicationId())
                     && successor.follows(source)
-                    && !next.info().has("link_refused_reason");
+                    && !next.has("link_refused_reason");
             if (isItsReplica && !isComplete) {
                 restore();
                 return false;
@@ -144,7 +145,7 @@ final class CutOver {
     }
 
     /** Promotes a successor that may be a primary already, and may be restarting. */
-    private void promote(ReplicationState last) throws IOException, InterruptedException {
+    private void promote(InfoFields last) throws IOException, InterruptedException {
         if (!new TimeLimit(move.timeoutMillis()).await(this::isSuccessorUp)) {
             throw new ToolException(
                     successor + " does not answer and may have been promoted, so " + source + " stays read-only",

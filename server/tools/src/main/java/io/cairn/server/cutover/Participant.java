@@ -67,16 +67,17 @@ final class Participant implements Closeable {
         return InfoFields.parse(call("INFO", section));
     }
 
-    ReplicationState state() throws IOException {
-        return new ReplicationState(info("replication"));
+    InfoFields state() throws IOException {
+        return info("replication");
     }
 
     /** Whether this is a replica of the other server, which it may know under another host name. */
     boolean follows(Participant primary) throws IOException {
-        ReplicationState own = state();
-        return own.info().number("master_port") == primary.address.port()
-                && (own.info().text("master_host").equalsIgnoreCase(primary.address.host())
-                        || own.id().equals(primary.state().id()));
+        InfoFields own = state();
+        int port = primary.address.port();
+        return own.follows(primary.address.host(), port)
+                || (own.number("master_port") == port
+                        && own.replicationId().equals(primary.state().replicationId()));
     }
 
     boolean isCairn() throws IOException {
@@ -111,7 +112,7 @@ final class Participant implements Closeable {
     String saveReplicaRole() throws IOException {
         if (!hasCommand("saverole")) {
             // A node of a group would keep the line after it has joined, and obey it once it has left.
-            return info("cluster").has("group_enabled") ? "it lacks SAVEROLE" : saveRole();
+            return info("cluster").isGroup() ? "it lacks SAVEROLE" : saveRole();
         }
         return saveRoleInDirectory();
     }

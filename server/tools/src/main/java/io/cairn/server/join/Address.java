@@ -1,5 +1,6 @@
 package io.cairn.server.join;
 
+import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
@@ -34,6 +35,20 @@ record Address(String host, int port) {
         try (ServerSession session = login.connect(host, port)) {
             return session.call(command);
         }
+    }
+
+    /** Returns the sections of INFO on the node's role, once it has loaded its data. */
+    InfoFields loadedInfo(Login login) throws IOException {
+        return requireLoaded(call(login, "INFO", "replication", "persistence", "cluster"));
+    }
+
+    /** Parses the node's INFO, and asks for another round while it is loading its data. */
+    InfoFields requireLoaded(String reply) throws Rounds.Pending {
+        InfoFields info = InfoFields.parse(reply);
+        if (info.number("loading") == 1) {
+            throw new Rounds.Pending(this + " to load its data");
+        }
+        return info;
     }
 
     /** Runs one command whose reply alternates between names and values. */

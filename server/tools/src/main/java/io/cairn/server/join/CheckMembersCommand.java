@@ -58,7 +58,7 @@ public final class CheckMembersCommand implements Callable<Integer> {
                     new Survey<>(shard, node -> InfoFields.parse(node.call(login, "INFO", "replication"))).answers();
             // A replica that was absent may report an earlier membership.
             InfoFields newest = answers.stream()
-                    .max(Comparator.comparingLong((InfoFields info) -> info.number("repl_epoch"))
+                    .max(Comparator.comparingLong(InfoFields::epoch)
                             .thenComparing(info -> info.has("quorum_state"))
                             .thenComparingLong(info -> info.number("quorum_members")))
                     .orElse(null);

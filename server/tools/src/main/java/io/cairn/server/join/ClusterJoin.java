@@ -175,8 +175,7 @@ final class ClusterJoin {
             changes.accept(node.address() + " has left a quorum group that never had a write");
         }
         if (!node.myself().isPrimary()
-                && (!node.info().text("master_link_status").equals("up")
-                        || node.info().number("repl_may_have_lost_tail") == 1)) {
+                && (!node.info().isLinkUp() || node.info().number("repl_may_have_lost_tail") == 1)) {
             throw new Pending(node.address() + " to catch up with its primary; its server log has the details");
         }
         for (ListedNode other : node.known()) {

@@ -62,7 +62,7 @@ final class GroupBootstrap {
         NodeView seed = all.stream()
                 .filter(node -> !node.isStandby())
                 .min(Comparator.comparing((NodeView node) -> !node.hasHistory())
-                        .thenComparing(node -> node.info().number("master_repl_offset") == 0))
+                        .thenComparing(node -> node.info().offset() == 0))
                 .orElse(null);
         for (NodeView node : all) {
             if (seed == null || hasCopy(node)) {
@@ -75,15 +75,15 @@ final class GroupBootstrap {
     }
 
     private static boolean hasCopy(NodeView node) {
-        return node.isStandby() && node.info().values().keySet().stream().anyMatch(name -> name.matches("db[0-9]+"));
+        return node.isStandby() && !node.info().databases().isEmpty();
     }
 
     /** A replica with another history, or with more of the same one, would lose data in a full resync. */
     private void requireCopies(List<NodeView> all, NodeView owner) throws IOException {
         List<String> history =
-                List.of(owner.info().text("master_replid"), owner.info().text("master_replid2"));
+                List.of(owner.info().replicationId(), owner.info().text("master_replid2"));
         for (NodeView node : all) {
-            if (hasCopy(node) && !history.contains(node.info().text("master_replid"))) {
+            if (hasCopy(node) && !history.contains(node.info().replicationId())) {
                 throw new ToolException(
                         node.address() + " is a replica whose data does not come from " + owner.address(),
                         "start the node whose data you do not need with an empty directory");
@@ -99,14 +99,11 @@ final class GroupBootstrap {
     }
 
     private boolean isAhead(NodeView replica, NodeView owner) throws IOException {
-        boolean isCurrent =
-                replica.info().text("master_replid").equals(owner.info().text("master_replid"));
-        if (isCurrent && replica.info().text("master_link_status").equals("up")) {
+        boolean isCurrent = replica.info().replicationId().equals(owner.info().replicationId());
+        if (isCurrent && replica.info().isLinkUp()) {
             return false; // It follows the owner, whose offset may have been read earlier.
         }
-        long shared = isCurrent
-                ? owner.info().number("master_repl_offset")
-                : owner.info().number("second_repl_offset") - 1;
-        return replica.info().number("master_repl_offset") > shared && join.hasWritesAfter(replica, shared);
+        long shared = isCurrent ? owner.info().offset() : owner.info().number("second_repl_offset") - 1;
+        return replica.info().offset() > shared && join.hasWritesAfter(replica, shared);
     }
 }

@@ -76,7 +76,7 @@ final class GroupCreateCommand implements Callable<Integer> {
     private void checkSettings(Layout layout) throws IOException {
         for (Address node : layout.nodes()) {
             InfoFields info = InfoFields.parse(node.call(login, "INFO", "cluster"));
-            if (!info.has("group_enabled")) {
+            if (!info.isGroup()) {
                 throw new ToolException(
                         node
                                 + (info.number("cluster_enabled") == 1

@@ -120,7 +120,7 @@ final class GroupHandover {
             }
         }
         NodeView former = now.find(before.primary().id());
-        if (former != null && !former.info().text("role").equals("slave")) {
+        if (former != null && !former.info().isReplica()) {
             throw new Rounds.Pending(former.address() + " to become a replica");
         }
     }

@@ -82,7 +82,7 @@ record GroupNodes(List<ListedNode> listed, Login login) {
                                 listed.stream().anyMatch(node -> node.id().equals(view.id())))
                         .toList();
         NodeView primary = answers.stream()
-                .filter(node -> node.hasSlots() && node.info().text("role").equals("master"))
+                .filter(node -> node.hasSlots() && node.info().isPrimary())
                 .max(Comparator.comparingLong(node -> node.info().number("cluster_my_epoch")))
                 .orElseThrow(() -> new Rounds.Pending("the group to have a primary that answers"));
         return new GroupView(primary, answers);

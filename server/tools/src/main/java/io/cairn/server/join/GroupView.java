@@ -40,14 +40,12 @@ record GroupView(NodeView primary, List<NodeView> nodes) {
     }
 
     private boolean acknowledges(InfoFields replica) {
-        return replica.number("repl_epoch") == primary.info().number("repl_epoch")
-                && !replica.has("not_counting_reason");
+        return replica.epoch() == primary.info().epoch() && !replica.has("not_counting_reason");
     }
 
     /** Whether a node is a replica of the primary, and its link is up. */
     boolean follows(NodeView node) {
-        return primary.id().equals(node.myself().primaryId())
-                && node.info().text("master_link_status").equals("up");
+        return primary.id().equals(node.myself().primaryId()) && node.info().isLinkUp();
     }
 
     /** Returns if the primary commits writes, and no change of the membership is in progress. */

@@ -21,11 +21,8 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
     static NodeView of(Address address, Login login) throws IOException {
         try (ServerSession session = login.connect(address.host(), address.port())) {
             // This comes first, because a restored node lists the slots of its keys only after it has loaded them.
-            InfoFields first = InfoFields.parse(session.call("INFO", "persistence", "cluster"));
+            InfoFields first = address.requireLoaded(session.call("INFO", "persistence", "cluster"));
             String command = first.busCommand();
-            if (first.number("loading") == 1) {
-                throw new Rounds.Pending(address + " to load its data");
-            }
             List<ListedNode> known = ListedNode.all(session.call(command, "NODES"), address.host());
             ListedNode myself = known.stream()
                     .filter(ListedNode::isMyself)
@@ -33,11 +30,7 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
                     .orElseThrow(() -> new IOException(address + " does not list itself in CLUSTER NODES"));
             String info = session.call(command, "INFO")
                     + session.call("INFO", "replication", "persistence", "keyspace", "cluster");
-            InfoFields fields = InfoFields.parse(info);
-            if (fields.number("loading") == 1) {
-                throw new Rounds.Pending(address + " to load its data");
-            }
-            return new NodeView(address, myself, known, fields);
+            return new NodeView(address, myself, known, address.requireLoaded(info));
         } catch (RefusedException e) {
             if (e.error().contains("cluster support disabled")) {
                 throw new ToolException(address + " is not a cluster node", "start it with --cluster-enabled yes", e);
@@ -63,7 +56,7 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
 
     /** Whether this is a node of a standalone group. */
     boolean isGroup() {
-        return info.has("group_enabled");
+        return info.isGroup();
     }
 
     String id() {
@@ -81,15 +74,11 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
 
     /** Whether the node was restored as a replica and has no primary yet. Its data is only a copy, and does not count. */
     boolean isStandby() {
-        return info.has("repl_standby")
-                || (isGroup()
-                        && myself.isPrimary()
-                        && !hasSlots()
-                        && info.text("role").equals("slave"));
+        return info.has("repl_standby") || (isGroup() && myself.isPrimary() && !hasSlots() && info.isReplica());
     }
 
     boolean hasKeys() {
-        return !isStandby() && info.values().keySet().stream().anyMatch(name -> name.matches("db[0-9]+"));
+        return !isStandby() && !info.databases().isEmpty();
     }
 
     boolean hasSlots() {
@@ -136,6 +125,6 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
     boolean isSettled(int nodes) {
         return known.size() == nodes
                 && known.stream().allMatch(node -> node.isConnected() && node.hasAddress())
-                && (hasSlots() || info.text("master_link_status").equals("up"));
+                && (hasSlots() || info.isLinkUp());
     }
 }

@@ -71,15 +71,12 @@ public final class Peers {
         for (Address peer : others.stream().filter(survey::hasAnswered).toList()) {
             InfoFields info = survey.of(peer);
             // Under Sentinel, a restarted replica reports the role of a primary too, but has won no election.
-            boolean isPrimary = info.text("role").equals("master")
+            boolean isPrimary = info.isPrimary()
                     && !info.has("repl_standby")
                     && !info.text("quorum_state").matches("electing|fetching|disputed");
-            if (isPrimary
-                    && isMember(info)
-                    && info.number("master_repl_offset") > 0
-                    && info.number("repl_epoch") > latest) {
+            if (isPrimary && isMember(info) && info.offset() > 0 && info.epoch() > latest) {
                 primary = peer;
-                latest = info.number("repl_epoch");
+                latest = info.epoch();
             }
         }
         return primary == null ? null : primary.host();
@@ -99,7 +96,7 @@ public final class Peers {
     }
 
     private static boolean isMember(InfoFields info) {
-        return info.number("repl_epoch") > 0 || info.number("cluster_known_nodes") > 1;
+        return info.epoch() > 0 || info.number("cluster_known_nodes") > 1;
     }
 
     private @Nullable String survey(Layout layout, Address node) throws IOException {
@@ -115,7 +112,7 @@ public final class Peers {
             if (isMember(info)) {
                 return peer + " belongs to a group or a cluster";
             }
-            if (shard.contains(peer) && info.number("master_repl_offset") > 0) {
+            if (shard.contains(peer) && info.offset() > 0) {
                 return peer + " holds data";
             }
         }
@@ -126,11 +123,8 @@ public final class Peers {
     }
 
     private InfoFields ask(Address peer) throws IOException {
-        InfoFields info = InfoFields.parse(peer.call(login, "INFO", "replication", "persistence", "cluster"));
-        if (info.number("loading") == 1) {
-            throw new Rounds.Pending(peer + " to load its data");
-        }
-        return info.number("cluster_enabled") == 1 || info.has("group_enabled")
+        InfoFields info = peer.loadedInfo(login);
+        return info.number("cluster_enabled") == 1 || info.isGroup()
                 ? NodeView.of(peer, login).info()
                 : info;
     }

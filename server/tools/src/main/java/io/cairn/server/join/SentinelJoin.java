@@ -27,21 +27,8 @@ final class SentinelJoin {
     record Group(String name, List<Address> nodes, List<Address> sentinels, int downAfterMillis) {}
 
     private record Node(Address address, InfoFields info) {
-        boolean isPrimary() {
-            return info.text("role").equals("master");
-        }
-
-        boolean isLinked() {
-            return info.text("master_link_status").equals("up");
-        }
-
         boolean follows(Address primary) {
-            return info.text("master_host").equalsIgnoreCase(primary.host())
-                    && info.number("master_port") == primary.port();
-        }
-
-        long offset() {
-            return info.number("master_repl_offset");
+            return info.follows(primary.host(), primary.port());
         }
     }
 
@@ -79,16 +66,8 @@ final class SentinelJoin {
         this.group = group;
         this.login = login;
         this.changes = changes;
-        nodes = new Survey<>(group.nodes(), node -> ask(node, login));
+        nodes = new Survey<>(group.nodes(), node -> new Node(node, node.loadedInfo(login)));
         sentinels = new Survey<>(group.sentinels(), sentinel -> ask(sentinel, group.name(), login));
-    }
-
-    private static Node ask(Address node, Login login) throws IOException {
-        InfoFields info = InfoFields.parse(node.call(login, "INFO", "replication", "persistence"));
-        if (info.number("loading") == 1) {
-            throw new Pending(node + " to load its data");
-        }
-        return new Node(node, info);
     }
 
     private static Sentinel ask(Address sentinel, String name, Login login) throws IOException {
@@ -147,14 +126,15 @@ final class SentinelJoin {
     /** Chooses the primary for Sentinels that are all new: the working one, or else the node with the newest data. */
     private Address mostAdvanced() throws IOException {
         List<Node> answers = nodes.answers();
-        if (answers.size() < majority(group.nodes()) || answers.stream().allMatch(node -> node.offset() == 0)) {
+        if (answers.size() < majority(group.nodes())
+                || answers.stream().allMatch(node -> node.info().offset() == 0)) {
             nodes.all(); // An absent node may have the data.
         }
         return answers.stream()
                 .max(Comparator.comparing(
                                 (Node node) -> node.info().text("quorum_state").equals("ok"))
-                        .thenComparingLong(node -> node.info().number("repl_epoch"))
-                        .thenComparingLong(Node::offset))
+                        .thenComparingLong(node -> node.info().epoch())
+                        .thenComparingLong(node -> node.info().offset()))
                 .orElseThrow()
                 .address();
     }
@@ -195,24 +175,24 @@ final class SentinelJoin {
     private void assignRole(Node node, Address primary) throws IOException {
         Address self = node.address();
         if (self.equals(primary)) {
-            if (node.isLinked()) {
+            if (node.info().isLinkUp()) {
                 throw new Pending("the Sentinels to notice that " + self + " is a replica");
             }
-            if (!node.isPrimary()) {
+            if (!node.info().isPrimary()) {
                 self.call(login, "REPLICAOF", "NO", "ONE");
                 changes.accept(self + " is now the primary");
             }
             return;
         }
         if (!node.follows(primary)) {
-            boolean hasRole = node.isPrimary() || group.nodes().stream().anyMatch(node::follows);
-            if (hasRole && !nodes.of(primary).isPrimary()) {
+            boolean hasRole = node.info().isPrimary() || group.nodes().stream().anyMatch(node::follows);
+            if (hasRole && !nodes.of(primary).info().isPrimary()) {
                 throw new Pending(primary + " to become the primary");
             }
             self.call(login, "REPLICAOF", primary.host(), Integer.toString(primary.port()));
             changes.accept(self + " is now a replica of " + primary);
         }
-        if (!node.follows(primary) || !node.isLinked()) {
+        if (!node.follows(primary) || !node.info().isLinkUp()) {
             throw new Pending(self + " to catch up with " + primary + "; its server log has the details");
         }
     }

@@ -57,8 +57,7 @@ final class ReplicaSearch {
     }
 
     private void visitReplicasOf(InfoFields info) {
-        for (int i = 0; info.has("slave" + i); i++) {
-            InfoFields replica = info.parts("slave" + i);
+        for (InfoFields replica : info.numbered("slave")) {
             visit(replica.text("ip"), (int) replica.number("port"));
         }
     }
@@ -89,8 +88,8 @@ final class ReplicaSearch {
             replica.disconnect();
             return false;
         }
-        boolean isLinked = info.text("master_link_status").equals("up");
-        if (!info.text("role").equals("slave")) {
+        boolean isLinked = info.isLinkUp();
+        if (!info.isReplica()) {
             replica.exclude(Verdict.FAILED, "the server at this address is not a replica; check replica-announce-ip");
             found.add(replica);
             return false;
@@ -100,9 +99,7 @@ final class ReplicaSearch {
         } else if (!isLinked) {
             replica.exclude(
                     Verdict.FAILED,
-                    info.number("master_sync_in_progress") == 1
-                            ? "a full resync is in progress"
-                            : "its replication link is down");
+                    info.isResyncing() ? "a full resync is in progress" : "its replication link is down");
         }
         found.add(replica);
         visitReplicasOf(info);

@@ -129,7 +129,7 @@ record NodeStatus(
 
     static NodeStatus of(String address, InfoFields info) {
         List<Problem> problems = problems(info);
-        boolean isReplica = info.text("role").equals("slave");
+        boolean isReplica = info.isReplica();
         return new NodeStatus(
                 address,
                 problems.isEmpty()
@@ -139,10 +139,10 @@ record NodeStatus(
                 version(info),
                 info.number("uptime_in_seconds"),
                 info.number("cluster_enabled") == 1,
-                info.has("group_enabled"),
+                info.isGroup(),
                 isReplica ? "replica" : "primary",
                 info.number(isReplica ? "slave_repl_offset" : "master_repl_offset"),
-                keys(info),
+                info.databases().stream().mapToLong(db -> db.number("keys")).sum(),
                 info.number("connected_clients") + info.number("group_relayed_clients"),
                 info.number("instantaneous_ops_per_sec"),
                 info.number("used_memory"),
@@ -155,17 +155,14 @@ record NodeStatus(
                 info.number("wal_enabled") == 1 ? wal(info) : null,
                 info.has("backup_last_time") ? backups(info) : null,
                 indexes(info),
-                info.has("group_enabled") ? GroupReport.of(info) : null);
+                info.isGroup() ? GroupReport.of(info) : null);
     }
 
     private static List<SearchIndex> indexes(InfoFields info) {
-        List<SearchIndex> indexes = new ArrayList<>();
-        while (info.has("search_index" + indexes.size())) {
-            InfoFields index = info.parts("search_index" + indexes.size());
-            indexes.add(new SearchIndex(
-                    index.text("name"), index.text("state"), index.number("percent"), index.number("disk_bytes")));
-        }
-        return indexes;
+        return info.numbered("search_index").stream()
+                .map(index -> new SearchIndex(
+                        index.text("name"), index.text("state"), index.number("percent"), index.number("disk_bytes")))
+                .toList();
     }
 
     private static List<Problem> problems(InfoFields info) {
@@ -190,13 +187,6 @@ record NodeStatus(
                 : "Redis " + info.text("redis_version");
     }
 
-    private static long keys(InfoFields info) {
-        return info.values().keySet().stream()
-                .filter(name -> name.matches("db[0-9]+"))
-                .mapToLong(name -> info.parts(name).number("keys"))
-                .sum();
-    }
-
     private static DiskLimit diskLimit(InfoFields info) {
         long maxBytes = info.number("maxdisk");
         return new DiskLimit(
@@ -209,7 +199,7 @@ record NodeStatus(
     private static Link link(InfoFields info) {
         return new Link(
                 info.text("master_host") + ":" + info.text("master_port"),
-                info.number("master_sync_in_progress") == 1 ? "full_resync" : info.text("master_link_status"),
+                info.isResyncing() ? "full_resync" : info.text("master_link_status"),
                 info.optionalNumber("apply_lag_bytes"),
                 info.optionalNumber("apply_lag_millis"),
                 info.optionalNumber("promotion_millis"),
@@ -234,15 +224,14 @@ record NodeStatus(
 
     private static List<Replica> replicas(InfoFields info) {
         List<Replica> replicas = new ArrayList<>();
-        while (info.has("slave" + replicas.size())) {
-            InfoFields replica = info.parts("slave" + replicas.size());
+        for (InfoFields replica : info.numbered("slave")) {
             replicas.add(new Replica(
                     replica.text("ip") + ":" + replica.text("port"),
                     replica.text("state"),
                     replica.number("offset"),
                     replica.has("lag_bytes")
                             ? replica.number("lag_bytes")
-                            : Math.max(0, info.number("master_repl_offset") - replica.number("offset")),
+                            : Math.max(0, info.offset() - replica.number("offset")),
                     replica.optionalNumber("lag_millis"),
                     replica.optionalNumber("receive_lag_bytes"),
                     replica.optionalNumber("apply_lag_bytes"),

@@ -1,12 +1,15 @@
 package io.cairn.server.tool;
 
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of INFO or CLUSTER INFO, or the subfields of one field. Control characters are replaced.
+ * The fields of INFO or CLUSTER INFO, or the subfields of one field. Control characters are replaced. This is the
+ * tools' view of a node: its role, link and offsets are interpreted here.
  *
  * <p><i>Immutable.</i>
  */
@@ -21,6 +24,21 @@ public record InfoFields(Map<String, String> values) {
     /** The {@code name=value} subfields of a field. */
     public InfoFields parts(String name) {
         return split(text(name), ",", '=');
+    }
+
+    /** The subfields of the fields that are numbered from 0, such as {@code slave0}. */
+    public List<InfoFields> numbered(String prefix) {
+        return Stream.iterate(0, i -> has(prefix + i), i -> i + 1)
+                .map(i -> parts(prefix + i))
+                .toList();
+    }
+
+    /** The subfields of the databases that have keys. */
+    public List<InfoFields> databases() {
+        return values.keySet().stream()
+                .filter(name -> name.matches("db[0-9]+"))
+                .map(this::parts)
+                .toList();
     }
 
     private static InfoFields split(String text, String separator, char assignment) {
@@ -63,6 +81,66 @@ public record InfoFields(Map<String, String> values) {
 
     /** The command that administers the node's bus, according to the Cluster section of INFO. */
     public String busCommand() {
-        return has("group_enabled") ? "GROUP" : "CLUSTER";
+        return isGroup() ? "GROUP" : "CLUSTER";
+    }
+
+    public boolean isPrimary() {
+        return text("role").equals("master");
+    }
+
+    public boolean isReplica() {
+        return text("role").equals("slave");
+    }
+
+    public boolean isLinkUp() {
+        return text("master_link_status").equals("up");
+    }
+
+    /** Whether the node is a replica in a full resync. */
+    public boolean isResyncing() {
+        return number("master_sync_in_progress") == 1;
+    }
+
+    /** Whether the node is configured for a standalone group. */
+    public boolean isGroup() {
+        return has("group_enabled");
+    }
+
+    public String replicationId() {
+        return text("master_replid");
+    }
+
+    /** The end of the node's stream, which a replica may not have applied yet. */
+    public long offset() {
+        return number("master_repl_offset");
+    }
+
+    /** The epoch of the failover protocol, or 0. */
+    public long epoch() {
+        return number("repl_epoch");
+    }
+
+    /** Whether the node is a replica of this address. */
+    public boolean follows(String host, int port) {
+        return text("master_host").equalsIgnoreCase(host) && number("master_port") == port;
+    }
+
+    /** Whether the node is a replica of port 0, with which a migration stops the writes to its source. */
+    public boolean isFenced() {
+        return text("master_port").equals("0");
+    }
+
+    /** The offset up to which the node has applied the stream with the given ID, or -1 if it has another history. */
+    public long applied(String id) {
+        long applied = isPrimary() ? offset() : number("slave_repl_offset");
+        if (id.equals(replicationId())) {
+            return applied;
+        }
+        return id.equals(text("master_replid2")) ? Math.min(applied, number("second_repl_offset") - 1) : -1;
+    }
+
+    /** Whether the node has applied every write that the other one had. */
+    public boolean includes(InfoFields other) {
+        return !isResyncing() && !has("diverged_command") && applied(other.replicationId()) >= other.offset();
     }
 }
