@@ -56,7 +56,7 @@ public final class Capabilities {
     public static final String SNAPSHOT_FILES = "snapshot-files:";
 
     /**
-     * The replica accepts the message {@link #PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
+     * The replica accepts {@link SideMessage#PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
      * while it acknowledges the primary.
      */
     public static final String READ_PROBES = "read-probes";
@@ -73,9 +73,6 @@ public final class Capabilities {
      */
     public static final String JSON_DIALECTS = "json-dialects=";
 
-    /** The start of a probe, which its number follows. */
-    public static final String PROBE = "PROBE ";
-
     /**
      * The replica sends {@code REPLCONF HEARTBEAT token TIMEOUT millis} at least once per second while it receives the
      * stream, and gives up the connection after that timeout. A primary that supports this answers the capability with
@@ -87,17 +84,11 @@ public final class Capabilities {
     /** The start of the answers to {@link #HEARTBEATS} and to a heartbeat. */
     public static final String HEARTBEAT = "HEARTBEAT ";
 
-    /** The replica accepts the message {@link #HINTS} in the stream. It counts only together with {@link #HEARTBEATS}. */
+    /** The replica accepts {@link SideMessage#HINTS} in the stream. It counts only together with {@link #HEARTBEATS}. */
     public static final String REPLAY_HINTS = "replay-hints";
 
-    /** The start of a message with a {@link io.cairn.engine.keyspace.hint.HintBlock} in Base64. */
-    public static final String HINTS = "HINTS ";
-
-    /** The replica wants the message {@link #ROWS} while it lags. It counts only together with {@link #HEARTBEATS}. */
+    /** The replica wants {@link SideMessage#ROWS} while it lags. It counts only together with {@link #HEARTBEATS}. */
     public static final String OLD_ROWS = "old-rows";
-
-    /** A message that is followed by the bytes of an {@link io.cairn.engine.keyspace.hint.OldRowBlock}. */
-    public static final String ROWS = "ROWS";
 
     /**
      * The prefix of a capability with a name from {@link StreamMessages}. The replica accepts messages that consist of
@@ -116,12 +107,6 @@ public final class Capabilities {
 
     /** The reply to the PSYNC of such a replica, if it may not read the document. */
     public static final String NOT_A_MEMBER = "-NOMASTERLINK The replica is not a member of this group";
-
-    /** The start of a message with a part of the document in Base64. */
-    public static final String DOCUMENT = "DOCUMENT ";
-
-    /** The message that follows the last part. */
-    public static final String DOCUMENT_END = DOCUMENT + ".";
 
     /**
      * The replica applies writes whose rows exceed its heap. While one of its own replicas does not, it adds

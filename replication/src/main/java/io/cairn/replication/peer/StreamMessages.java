@@ -1,5 +1,6 @@
 package io.cairn.replication.peer;
 
+import io.cairn.engine.resp.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -52,16 +53,13 @@ public final class StreamMessages {
         return all;
     }
 
-    /** Passes a message to its handler. Returns false if it has none. */
-    public boolean deliver(String message) {
-        if (!message.startsWith(Capabilities.MESSAGE)) {
-            return false;
-        }
-        String[] parts = message.substring(Capabilities.MESSAGE.length()).split(" ", 2);
+    /** Passes the text of a {@link SideMessage#NAMED} message to its handler, which must exist. */
+    public void deliver(String text) {
+        String[] parts = text.split(" ", 2);
         Consumer<String> handler = handlers.get(parts[0]);
-        if (handler != null) {
-            handler.accept(parts.length > 1 ? parts[1] : "");
+        if (handler == null) {
+            throw new ProtocolException("unexpected message from the primary");
         }
-        return handler != null;
+        handler.accept(parts.length > 1 ? parts[1] : "");
     }
 }

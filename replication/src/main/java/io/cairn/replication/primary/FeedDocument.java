@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
-import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.replication.peer.SideMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.function.LongSupplier;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the connection's thread.</i>
  */
-final class FeedDocument {
+final class FeedDocument implements MessageSource {
     /** In Base64, a part fits into the longest line that a replica accepts before the stream begins. */
     private static final int PART_LENGTH = 9 << 10;
 
@@ -31,8 +31,8 @@ final class FeedDocument {
         this.walEnd = walEnd;
     }
 
-    /** Sends the document if it is due at a position, and returns how many bytes may be sent from there, possibly 0. */
-    long advanceTo(long position) {
+    @Override
+    public long advanceTo(long position) {
         if (position >= coveredTo) {
             coveredTo = Math.max(position, walEnd.getAsLong()); // read before the document
             sendIfChanged();
@@ -50,9 +50,9 @@ final class FeedDocument {
             for (int from = 0; from < text.length(); from += PART_LENGTH) {
                 byte[] part = text.substring(from, Math.min(text.length(), from + PART_LENGTH))
                         .getBytes(StandardCharsets.US_ASCII);
-                peer.send("+" + Capabilities.DOCUMENT + Base64.getEncoder().encodeToString(part) + "\r\n");
+                peer.send(SideMessage.DOCUMENT.line(Base64.getEncoder().encodeToString(part)));
             }
-            peer.send("+" + Capabilities.DOCUMENT_END + "\r\n");
+            peer.send(SideMessage.DOCUMENT.line(SideMessage.DOCUMENT_END));
         }
         sent = text; // also if it is equal, so that the next comparison finds the same object
     }

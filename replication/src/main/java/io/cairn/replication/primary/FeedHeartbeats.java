@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.Silence;
 import java.util.function.LongSupplier;
 
@@ -13,7 +14,7 @@ import java.util.function.LongSupplier;
  *
  * <p><i>Confined to the connection's thread.</i>
  */
-final class FeedHeartbeats {
+final class FeedHeartbeats implements MessageSource {
     private final PeerChannel peer;
     private final RecordBoundaries boundaries;
     private final LongSupplier newestOffset;
@@ -45,8 +46,8 @@ final class FeedHeartbeats {
         return timeoutMillis;
     }
 
-    /** Sends the answer if it is due at a position, and returns how many bytes may be sent from there. */
-    long advanceTo(long position) {
+    @Override
+    public long advanceTo(long position) {
         if (!isPending) {
             return Long.MAX_VALUE;
         }
@@ -55,7 +56,7 @@ final class FeedHeartbeats {
             return distance;
         }
         isPending = false;
-        peer.send("+" + Capabilities.HEARTBEAT + token + " " + newestOffset.getAsLong() + "\r\n");
+        peer.send(SideMessage.HEARTBEAT.line(token + " " + newestOffset.getAsLong()));
         return Long.MAX_VALUE;
     }
 }

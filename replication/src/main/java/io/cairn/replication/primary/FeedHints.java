@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SideMessage;
 import java.util.Base64;
 import java.util.function.IntConsumer;
 
@@ -15,15 +16,16 @@ import java.util.function.IntConsumer;
  *
  * @param sent counts the bytes
  */
-record FeedHints(PeerChannel peer, BlockLog<HintBlock>.Cursor blocks, RecordBoundaries boundaries, IntConsumer sent) {
-    /** Sends the blocks that are due at a position, and returns how many bytes may be sent from there. */
-    long advanceTo(long position) {
+record FeedHints(PeerChannel peer, BlockLog<HintBlock>.Cursor blocks, RecordBoundaries boundaries, IntConsumer sent)
+        implements MessageSource {
+    @Override
+    public long advanceTo(long position) {
         for (HintBlock next = blocks.peek(); next != null && next.end() <= position; next = blocks.peek()) {
             long distance = boundaries.distanceFrom(position);
             if (distance > 0) {
                 return distance;
             }
-            String message = "+" + Capabilities.HINTS + Base64.getEncoder().encodeToString(next.bytes()) + "\r\n";
+            String message = SideMessage.HINTS.line(Base64.getEncoder().encodeToString(next.bytes()));
             sent.accept(message.length());
             peer.send(message);
             blocks.advance();

@@ -9,7 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
  *
  * <p><i>Confined to the connection's thread</i>, except for {@link #offer}.
  */
-final class FeedMessages {
+final class FeedMessages implements MessageSource {
     private static final int MAX_WAITING = 16;
 
     private final PeerChannel peer;
@@ -26,8 +26,8 @@ final class FeedMessages {
         return waiting.offer(line);
     }
 
-    /** Sends the messages if that is possible at a position, and returns how many bytes may be sent from there. */
-    long advanceTo(long position) {
+    @Override
+    public long advanceTo(long position) {
         for (int left = waiting.size(); left > 0; left--) {
             long distance = boundaries.distanceFrom(position);
             if (distance > 0) {

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.hint.OldRowBlock;
 import io.cairn.engine.keyspace.hint.OldRowLog;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.wal.Wal;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -33,7 +34,7 @@ final class FeedOldRows {
     /** After this many blocks, the other connections of the thread have their turn. */
     private static final int BLOCKS_PER_TURN = 8;
 
-    private static final String HEADER = "+" + Capabilities.ROWS + "\r\n";
+    private static final String HEADER = SideMessage.ROWS.line("");
 
     private final PeerChannel peer;
     private final Wal wal;

@@ -1,8 +1,8 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.keyspace.ack.ReadProbes;
-import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Follower;
 import io.cairn.replication.quorum.Leader;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the connection's thread.</i>
  */
-public final class FeedQuorum {
+public final class FeedQuorum implements MessageSource {
     private final Leader leader;
     private final Follower follower;
     private final PeerChannel peer;
@@ -89,8 +89,8 @@ public final class FeedQuorum {
         follower.heard(nowMillis);
     }
 
-    /** Sends the messages that are due at a position, and returns how many bytes may be sent from there. */
-    long advanceTo(long position) {
+    @Override
+    public long advanceTo(long position) {
         return Math.min(announce(position), probe(position));
     }
 
@@ -109,7 +109,7 @@ public final class FeedQuorum {
             }
             duePosition = -1;
             if (announcement != null && acceptsMessages()) {
-                peer.send("+" + announcement.encode() + "\r\n");
+                peer.send(SideMessage.ANNOUNCEMENT.line(announcement.encode()));
             }
             if (!isCaughtUp) {
                 isCaughtUp = true;
@@ -133,7 +133,7 @@ public final class FeedQuorum {
         probePosition = -1;
         sentProbe = number;
         probes.countSent();
-        peer.send("+" + Capabilities.PROBE + number + "\r\n");
+        peer.send(SideMessage.PROBE.line(Long.toString(number)));
         return Long.MAX_VALUE;
     }
 

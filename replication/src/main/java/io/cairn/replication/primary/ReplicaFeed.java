@@ -11,6 +11,7 @@ import io.cairn.replication.peer.BriefWait;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.QuorumHello;
@@ -232,7 +233,9 @@ public final class ReplicaFeed {
 
     void shareLargeWriters(String nodes) {
         String name = Capabilities.MESSAGE + Capabilities.LARGE_WRITES;
-        if (!nodes.equals(sharedLargeWriters) && accepts(name) && messages.offer("+" + name + " " + nodes + "\r\n")) {
+        if (!nodes.equals(sharedLargeWriters)
+                && accepts(name)
+                && messages.offer(SideMessage.NAMED.line(Capabilities.LARGE_WRITES + " " + nodes))) {
             sharedLargeWriters = nodes;
             wake();
         }
@@ -503,17 +506,16 @@ public final class ReplicaFeed {
         if (from == null) {
             return;
         }
-        FeedQuorum attached = quorum;
+        @Nullable MessageSource[] sources = {document, quorum, messages, heartbeats, hints};
         try {
             while (peer.isWritable()) {
                 verifyAhead(from);
-                long maxBytes = document == null ? REGION_BYTES : document.advanceTo(sentPosition);
-                maxBytes = attached == null ? maxBytes : Math.min(maxBytes, attached.advanceTo(sentPosition));
-                maxBytes = Math.min(maxBytes, messages.advanceTo(sentPosition));
-                maxBytes = Math.min(maxBytes, heartbeats.advanceTo(sentPosition));
-                maxBytes = hints == null ? maxBytes : Math.min(maxBytes, hints.advanceTo(sentPosition));
+                long maxBytes = REGION_BYTES;
+                for (MessageSource source : sources) {
+                    maxBytes = source == null ? maxBytes : Math.min(maxBytes, source.advanceTo(sentPosition));
+                }
 
-                Region region = maxBytes == 0 ? null : from.next((int) Math.min(maxBytes, REGION_BYTES));
+                Region region = maxBytes == 0 ? null : from.next((int) maxBytes);
                 if (region == null) {
                     if (oldRows != null && maxBytes > 0) {
                         oldRows.sendAt(sentPosition);

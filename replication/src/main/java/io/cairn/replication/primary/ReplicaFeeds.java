@@ -12,6 +12,7 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
@@ -649,7 +650,7 @@ public final class ReplicaFeeds {
      */
     public void offer(String name, String text) {
         String capability = Capabilities.MESSAGE + name;
-        String line = "+" + capability + " " + text + "\r\n";
+        String line = SideMessage.NAMED.line(name + " " + text);
         feeds.forEach(feed -> feed.offer(capability, line));
     }
 

@@ -1,7 +1,8 @@
 package io.cairn.replication.replica;
 
-import io.cairn.replication.peer.Capabilities;
+import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.StreamMessages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,27 +25,35 @@ final class DocumentReception {
         this.isFollowed = isFollowed;
     }
 
+    /** Consumes a line before the reply to PSYNC if it is a part of the document, and returns whether it is. */
+    boolean offer(String message) {
+        boolean isPart = messages.document() != null && SideMessage.of(message) == SideMessage.DOCUMENT;
+        if (isPart) {
+            take(SideMessage.DOCUMENT.text(message));
+        }
+        return isPart;
+    }
+
     /**
-     * Consumes a message if it is a part of the document, and returns whether it is.
+     * Consumes the text of a message.
      *
      * @throws UncheckedIOException if the document is invalid or cannot be stored; nothing after it may be logged
      */
-    boolean take(String message) {
+    void take(String text) {
         SharedDocument document = messages.document();
-        if (document == null || !message.startsWith(Capabilities.DOCUMENT)) {
-            return false;
+        if (document == null) {
+            throw new ProtocolException("unexpected message from the primary");
         }
         try {
-            if (message.equals(Capabilities.DOCUMENT_END)) {
+            if (text.equals(SideMessage.DOCUMENT_END)) {
                 document.replace(received.toString(), isFollowed);
                 clear();
             } else {
-                append(message.substring(Capabilities.DOCUMENT.length()));
+                append(text);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }
-        return true;
     }
 
     private void append(String part) throws IOException {

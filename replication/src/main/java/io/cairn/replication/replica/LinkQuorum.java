@@ -188,23 +188,25 @@ final class LinkQuorum {
         }
     }
 
-    /** Handles an announcement or a probe. Everything before it in the stream must be in the WAL. */
-    void received(String text) {
+    private void requireChannel() {
         if (channel == null) {
             throw new ProtocolException("unexpected message from the primary");
         }
-        if (!text.startsWith(Capabilities.PROBE)) {
-            announced(text);
-            return;
-        }
+    }
+
+    /** Handles a probe. Everything before it in the stream must be in the WAL. */
+    void probed(String text) {
+        requireChannel();
         try {
-            probe = Long.parseLong(text.substring(Capabilities.PROBE.length()));
+            probe = Long.parseLong(text);
         } catch (NumberFormatException e) {
             throw new ProtocolException("invalid probe: " + e.getMessage());
         }
     }
 
-    private void announced(String text) {
+    /** Handles an announcement, likewise. */
+    void announced(String text) {
+        requireChannel();
         Report primary;
         try {
             primary = Report.parse(text);

@@ -4,13 +4,14 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.replay.CommandApplier;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Consumes the replication stream of one connection after the resync has completed.
@@ -25,18 +26,18 @@ interface LinkStream {
      * @param isCurrent whether this connection may still modify the keyspace; called while neither the role nor the
      *     keyspace can change
      * @param acknowledge sends an offset to the primary; used only without a WAL, since the applier does this otherwise
-     * @param messages receives the primary's announcements and probes, or null if it sends none
+     * @param handlers receive the primary's messages; empty if it sends none
      */
     static LinkStream open(
             LinkContext context,
             DialectHistory dialects,
             BooleanSupplier isCurrent,
             LongConsumer acknowledge,
-            @Nullable Consumer<String> messages)
+            Map<SideMessage, Consumer<String>> handlers)
             throws IOException {
         Engine engine = context.engine();
         if (engine.wal() instanceof Wal wal) {
-            return new LoggedStream(engine.intake(isCurrent).from(dialects), wal.streamDbAt(wal.end()), messages);
+            return new LoggedStream(engine.intake(isCurrent).from(dialects), wal.streamDbAt(wal.end()), handlers);
         }
         AppliedState applied = engine.keyspace().state();
         CommandApplier.Control control = new CommandApplier.Control() {

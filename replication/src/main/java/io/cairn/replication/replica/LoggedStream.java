@@ -4,14 +4,14 @@ import io.cairn.engine.keyspace.hint.OldRowBlock;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.replay.UnitScanner;
 import io.cairn.engine.resp.ProtocolException;
-import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.SideMessage;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Appends the stream to the WAL as it arrives; the applier executes it afterwards. Each record holds only complete units,
@@ -27,7 +27,7 @@ final class LoggedStream implements LinkStream {
     private static final int MESSAGE_BYTES_MAX = 64 << 10;
 
     private final ReplicaWalWriter writer;
-    private final @Nullable Consumer<String> messages;
+    private final Map<SideMessage, Consumer<String>> handlers;
     private final UnitScanner scanner;
     private final ByteBuffer buffer = ByteBuffer.allocate(RECORD_BYTES);
     private int scanned; // number of buffered bytes that were scanned
@@ -37,13 +37,13 @@ final class LoggedStream implements LinkStream {
 
     /**
      * @param db database selected in the stream where it continues, or -1 for none
-     * @param messages receives each message between the units once everything before it is in the WAL; null if the
-     *     primary sends none
+     * @param handlers receive the messages that this class does not store, once everything before them is in the WAL;
+     *     empty if the primary sends no messages
      */
-    LoggedStream(ReplicaWalWriter writer, int db, @Nullable Consumer<String> messages) {
-        this.messages = messages;
+    LoggedStream(ReplicaWalWriter writer, int db, Map<SideMessage, Consumer<String>> handlers) {
+        this.handlers = handlers;
         this.writer = writer;
-        this.scanner = new UnitScanner(db, messages != null);
+        this.scanner = new UnitScanner(db, !handlers.isEmpty());
     }
 
     @Override
@@ -87,12 +87,13 @@ final class LoggedStream implements LinkStream {
         for (int end = 0; end < Math.min(buffer.position(), MESSAGE_BYTES_MAX); end++) {
             if (buffer.get(end) == '\n') {
                 String text = new String(buffer.array(), 1, end - 1, StandardCharsets.US_ASCII).strip();
-                if (text.equals(Capabilities.ROWS)) {
+                SideMessage kind = SideMessage.of(text);
+                if (kind == SideMessage.ROWS) {
                     return takeOldRows(end + 1);
                 }
                 scanned = end + 1;
                 keepFrom(scanned);
-                deliver(text);
+                deliver(kind, kind.text(text));
                 return true;
             }
         }
@@ -117,14 +118,14 @@ final class LoggedStream implements LinkStream {
         return true;
     }
 
-    private void deliver(String message) {
-        if (!message.startsWith(Capabilities.HINTS)) {
-            Objects.requireNonNull(messages).accept(message);
+    private void deliver(SideMessage kind, String text) {
+        if (kind != SideMessage.HINTS) {
+            Objects.requireNonNull(handlers.get(kind)).accept(text);
             return;
         }
         byte[] block;
         try {
-            block = Base64.getDecoder().decode(message.substring(Capabilities.HINTS.length()));
+            block = Base64.getDecoder().decode(text);
         } catch (IllegalArgumentException e) {
             // The message may have lost its end and swallowed commands, so the stream cannot continue.
             throw new ProtocolException("replay hints are not in Base64: " + e.getMessage());

@@ -178,7 +178,7 @@ final class Negotiation {
 
     /** Handles a reply in the state PSYNC. */
     void psyncAnswered(String line) throws IOException, Handshake.RefusedException {
-        if (line.startsWith("+") && link.document.take(line.substring(1))) {
+        if (line.startsWith("+") && link.document.offer(line.substring(1))) {
             return;
         }
         link.quorum.psyncAnswered(line);

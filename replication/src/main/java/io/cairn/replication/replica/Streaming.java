@@ -3,10 +3,12 @@ package io.cairn.replication.replica;
 import io.cairn.engine.Engine;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.platform.time.Clock;
-import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.quorum.Voter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -75,7 +77,7 @@ final class Streaming {
                 link.primary().dialects().history(),
                 () -> attempt == link.attempt() && link.isFollowed(),
                 this::acknowledge,
-                hasQuorumMessages || link.timeout.hasHeartbeats() ? this::onMessage : null);
+                hasQuorumMessages || link.timeout.hasHeartbeats() ? handlers() : Map.of());
         catchUp.online();
         link.enter(LinkState.CONNECTED, reason);
         acknowledge(engine.applied());
@@ -138,18 +140,21 @@ final class Streaming {
         }
     }
 
-    private void onMessage(String text) {
-        if (link.document.take(text) || context.messages().deliver(text)) {
-            return;
-        }
-        if (!text.startsWith(Capabilities.HEARTBEAT)) {
-            link.quorum.received(text);
-        } else if (text.matches("\\w+ -?[0-9]{1,18} [0-9]{1,18}( .*)?")) {
-            String[] words = text.split(" ", -1);
-            catchUp.answered(Long.parseLong(words[2]), Long.parseLong(words[1]));
-        } else {
+    private Map<SideMessage, Consumer<String>> handlers() {
+        return Map.of(
+                SideMessage.DOCUMENT, link.document::take,
+                SideMessage.NAMED, context.messages()::deliver,
+                SideMessage.HEARTBEAT, this::answered,
+                SideMessage.PROBE, link.quorum::probed,
+                SideMessage.ANNOUNCEMENT, link.quorum::announced);
+    }
+
+    private void answered(String text) {
+        if (!text.matches("-?[0-9]{1,18} [0-9]{1,18}( .*)?")) {
             throw new ProtocolException("invalid answer to a heartbeat");
         }
+        String[] words = text.split(" ", -1);
+        catchUp.answered(Long.parseLong(words[1]), Long.parseLong(words[0]));
     }
 
     void acknowledgeIfDue(long now) {

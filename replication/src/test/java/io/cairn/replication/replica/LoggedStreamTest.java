@@ -9,12 +9,14 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.replication.peer.SideMessage;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -62,8 +64,10 @@ class LoggedStreamTest {
             }
         }
         List<String> delivered = new ArrayList<>();
-        LoggedStream stream =
-                new LoggedStream(engine.intake(() -> true), 0, text -> delivered.add(text + " at " + engine.offset()));
+        LoggedStream stream = new LoggedStream(
+                engine.intake(() -> true),
+                0,
+                Map.of(SideMessage.ANNOUNCEMENT, text -> delivered.add(text + " at " + engine.offset())));
         ByteBuffer bytes = US_ASCII.encode(input.toString());
         while (bytes.hasRemaining()) {
             int length = Math.min(bytes.remaining(), 1 + random.nextInt(random.nextInt(20) == 0 ? 500_000 : 20));
@@ -80,7 +84,8 @@ class LoggedStreamTest {
 
     @Test
     void ignoresUnknownHintsButRejectsAMessageThatHasSwallowedACommand() {
-        LoggedStream stream = new LoggedStream(engine.intake(() -> true), 0, text -> {});
+        LoggedStream stream =
+                new LoggedStream(engine.intake(() -> true), 0, Map.of(SideMessage.ANNOUNCEMENT, text -> {}));
         stream.take(US_ASCII.encode("+HINTS AAAA\r\n"));
         assertThrows(ProtocolException.class, () -> stream.take(US_ASCII.encode("+HINTS AAAA" + set(1))));
         assertEquals(0, engine.offset());
@@ -88,16 +93,18 @@ class LoggedStreamTest {
 
     @Test
     void rejectsOldRowsThatHaveSwallowedCommands() {
-        LoggedStream stream = new LoggedStream(engine.intake(() -> true), 0, text -> {});
+        LoggedStream stream =
+                new LoggedStream(engine.intake(() -> true), 0, Map.of(SideMessage.ANNOUNCEMENT, text -> {}));
         assertThrows(ProtocolException.class, () -> stream.take(US_ASCII.encode("+ROWS\r\n" + set(1).repeat(5000))));
         assertEquals(0, engine.offset());
     }
 
     @Test
     void rejectsAMessageThatIsUnexpectedOrEndless() {
-        LoggedStream plain = new LoggedStream(engine.intake(() -> true), 0, null);
+        LoggedStream plain = new LoggedStream(engine.intake(() -> true), 0, Map.of());
         assertThrows(ProtocolException.class, () -> plain.take(US_ASCII.encode("+message\r\n")));
-        LoggedStream stream = new LoggedStream(engine.intake(() -> true), 0, text -> {});
+        LoggedStream stream =
+                new LoggedStream(engine.intake(() -> true), 0, Map.of(SideMessage.ANNOUNCEMENT, text -> {}));
         assertThrows(ProtocolException.class, () -> stream.take(US_ASCII.encode("+".repeat(100_000))));
     }
 }
