@@ -144,7 +144,7 @@ public final class Repair {
                         List<String> lines = new ArrayList<>(losses.lines());
                         lines.add("repaired into " + copy.name() + ": keys=" + copied + " lost_keys=" + lostKeys[0]
                                 + " offset=" + state.offset() + "\n");
-                        data.write(report, String.join("\n", lines));
+                        data.file(report).write(String.join("\n", lines));
                         if (!losses.isEmpty()) {
                             data.announceReplaced(
                                     corrupt.name(), context.clock().wallMillis());

@@ -2,18 +2,16 @@ package io.cairn.replication;
 
 import io.cairn.platform.Platform;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.replication.quorum.VoterState;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,7 +39,6 @@ import org.jspecify.annotations.Nullable;
  */
 record QuorumFile(String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
     private static final String NAME = "quorum";
-    private static final String TEMPORARY_SUFFIX = ".tmp";
     private static final String MARKER = "quorum.id";
     private static final String FORMAT = "cairn-quorum ";
     private static final String VERSION = "1";
@@ -49,11 +46,11 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Reads the file, or returns null if there is none. */
     static @Nullable QuorumFile read(Path directory) throws IOException {
-        Path file = directory.resolve(NAME);
-        if (!Files.exists(file)) {
+        StateFile file = file(directory);
+        String text = file.read(StandardCharsets.ISO_8859_1);
+        if (text == null) {
             return null;
         }
-        String text = Files.readString(file, StandardCharsets.ISO_8859_1);
         String header = text.lines().findFirst().orElse("");
         if (header.matches(FORMAT + "[0-9]+") && !header.equals(FORMAT + VERSION)) {
             throw new IOException("file " + file + " has format " + header.substring(FORMAT.length())
@@ -69,14 +66,11 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
 
     /** Whether the file on the disk is absent or passes its checksum. */
     static boolean isIntact(Path directory) throws IOException {
-        try (InputStream in = LocalFiles.readUncached(directory.resolve(NAME))) {
-            parse(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
-            return true;
-        } catch (NoSuchFileException e) {
-            return true;
-        } catch (IllegalArgumentException e) {
-            return false;
-        }
+        return Files.notExists(directory.resolve(NAME)) || file(directory).isIntact();
+    }
+
+    private static StateFile file(Path directory) {
+        return new StateFile(directory.resolve(NAME), ".tmp");
     }
 
     private static QuorumFile parse(String text) {
@@ -84,7 +78,7 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         if (lines.size() != 7) {
             throw new IllegalArgumentException("expected 7 lines, found " + lines.size());
         }
-        if (!withChecksum(String.join("\n", lines.subList(0, 6)) + "\n").equals(text)) {
+        if (StateFile.verified(text) == null) {
             throw new IllegalArgumentException("checksum mismatch");
         }
         return new QuorumFile(
@@ -96,7 +90,7 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
     }
 
     String encode() {
-        return withChecksum(String.join(
+        return StateFile.withChecksum(String.join(
                 "\n",
                 FORMAT + VERSION,
                 node,
@@ -107,19 +101,13 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
                 ""));
     }
 
-    private static String withChecksum(String fields) {
-        CRC32C crc = new CRC32C();
-        crc.update(fields.getBytes(StandardCharsets.ISO_8859_1));
-        return fields + Long.toHexString(crc.getValue()) + "\n";
-    }
-
     /** Replaces the file atomically and durably. */
     void write(Path directory) throws IOException {
-        LocalFiles.Content content = temporary -> {
+        StateFile.Content<Path> content = temporary -> {
             Files.writeString(temporary, encode(), StandardCharsets.ISO_8859_1);
             Files.setLastModifiedTime(temporary, time()); // some JDKs report it as the creation time
         };
-        LocalFiles.replace(directory.resolve(NAME), TEMPORARY_SUFFIX, content, () -> {});
+        file(directory).write(content, () -> {});
     }
 
     /**
@@ -155,7 +143,7 @@ record QuorumFile(String node, String stamp, @Nullable String bootId, long offse
         if (!Files.exists(marker)) {
             LocalFiles.write(marker, new byte[0]);
         }
-        Path next = Files.write(directory.resolve(NAME + TEMPORARY_SUFFIX), new byte[0]);
+        Path next = Files.write(file(directory).temporary(), new byte[0]);
         return Files.getAttribute(marker, "unix:ino") + "@" + Files.getAttribute(next, "unix:ctime");
     }
 

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.platform.Platform;
 import io.cairn.platform.SystemError;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
@@ -308,8 +309,9 @@ public final class DataDirectory implements Closeable {
     /** Reads CURRENT, or returns null if the directory holds no data yet. */
     @Nullable
     public synchronized Current current() throws IOException {
-        Path file = root.resolve(CURRENT);
-        if (!Files.exists(file)) {
+        StateFile file = file(CURRENT);
+        String text = Files.exists(file.path()) ? file.read(StandardCharsets.ISO_8859_1) : null;
+        if (text == null) {
             List<Path> generations = generations();
             if (!generations.isEmpty()) {
                 throw new IOException("data directory " + root + " holds "
@@ -317,7 +319,7 @@ public final class DataDirectory implements Closeable {
             }
             return null;
         }
-        String line = Files.readString(file, StandardCharsets.ISO_8859_1).strip(); // decodes any corrupt bytes
+        String line = text.strip();
         String[] words = line.split(" ", -1);
         if (words.length > 1 && words[0].equals("cairn") && !words[1].matches("[123]")) {
             throw new IOException("file " + file + " has format " + words[1]
@@ -365,7 +367,7 @@ public final class DataDirectory implements Closeable {
         if (current == null) {
             throw new IOException("file " + root.resolve(CURRENT) + " is missing");
         }
-        write(CURRENT, line(current.generation(), current.stage(), newestType, history));
+        file(CURRENT).write(line(current.generation(), current.stage(), newestType, history));
         dialects = history;
     }
 
@@ -373,7 +375,7 @@ public final class DataDirectory implements Closeable {
     synchronized ValueType recordType(ValueType type) throws IOException {
         Current current = type.isNewerThan(newestType) ? current() : null;
         if (current != null && type.isNewerThan(newestType)) {
-            write(CURRENT, line(current.generation(), current.stage(), type, dialects));
+            file(CURRENT).write(line(current.generation(), current.stage(), type, dialects));
         }
         newestType = newestType.max(type);
         return newestType;
@@ -399,7 +401,7 @@ public final class DataDirectory implements Closeable {
         if (stage != Stage.MAKING) {
             LocalFiles.sync(root.resolve(generation));
         }
-        write(CURRENT, line(generation, stage, newestType, history));
+        file(CURRENT).write(line(generation, stage, newestType, history));
         dialects = history;
     }
 
@@ -432,7 +434,7 @@ public final class DataDirectory implements Closeable {
     public synchronized void announceReplaced(String generation, long wallMillis) throws IOException {
         String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
         Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
-        unlocked(target).write(CURRENT, line(generation, Stage.REPLICA, newestType, dialects));
+        unlocked(target).file(CURRENT).write(line(generation, Stage.REPLICA, newestType, dialects));
         LocalFiles.sync(root.resolve(REPLACED));
         LocalFiles.sync(root);
     }
@@ -512,9 +514,9 @@ public final class DataDirectory implements Closeable {
         return true;
     }
 
-    /** Atomically and durably replaces a small text file. */
-    public void write(String name, String text) throws IOException {
-        LocalFiles.replace(root.resolve(name), ".tmp", text.getBytes(StandardCharsets.UTF_8));
+    /** Returns a small file of this directory. */
+    public StateFile file(String name) {
+        return new StateFile(root.resolve(name), ".tmp");
     }
 
     /**
@@ -527,7 +529,7 @@ public final class DataDirectory implements Closeable {
     /** Undoes {@link #announceFirst} if the directory has no generation, so that it counts as empty again. */
     public void withdrawFirst() throws IOException {
         if (generations().isEmpty()) {
-            deleteDurably(CURRENT);
+            file(CURRENT).delete();
         }
     }
 
@@ -568,17 +570,16 @@ public final class DataDirectory implements Closeable {
 
     /** Reads the resume note, or returns null if there is none. Its operation may have finished. */
     public @Nullable ResumeNote note() throws IOException {
-        Path ofRestore = root.resolve(ResumeNote.FORMAT_1_RESTORE_FILE);
-        if (Files.exists(ofRestore)) {
-            return ResumeNote.parseFormat1Restore(new String(Files.readAllBytes(ofRestore), StandardCharsets.UTF_8));
+        StateFile former = file(ResumeNote.FORMAT_1_RESTORE_FILE);
+        String ofRestore = Files.exists(former.path()) ? former.read(StandardCharsets.UTF_8) : null;
+        if (ofRestore != null) {
+            return ResumeNote.parseFormat1Restore(ofRestore);
         }
-        byte[] text;
-        try {
-            text = Files.readAllBytes(root.resolve(ResumeNote.FILE));
-        } catch (NoSuchFileException e) {
+        String text = file(ResumeNote.FILE).read(StandardCharsets.UTF_8);
+        if (text == null) {
             return null;
         }
-        ResumeNote note = ResumeNote.parse(new String(text, StandardCharsets.UTF_8));
+        ResumeNote note = ResumeNote.parse(text);
         if (note == null) {
             throw corruptNote();
         }
@@ -594,20 +595,14 @@ public final class DataDirectory implements Closeable {
 
     /** Durably replaces the resume note. */
     void note(ResumeNote note) throws IOException {
-        write(ResumeNote.FILE, note.text());
-        deleteDurably(ResumeNote.FORMAT_1_RESTORE_FILE);
+        file(ResumeNote.FILE).write(note.text());
+        file(ResumeNote.FORMAT_1_RESTORE_FILE).delete();
     }
 
     /** Durably deletes the resume note. */
     public void deleteNote() throws IOException {
-        deleteDurably(ResumeNote.FILE);
-        deleteDurably(ResumeNote.FORMAT_1_RESTORE_FILE);
-    }
-
-    private void deleteDurably(String name) throws IOException {
-        if (Files.deleteIfExists(root.resolve(name))) {
-            LocalFiles.sync(root);
-        }
+        file(ResumeNote.FILE).delete();
+        file(ResumeNote.FORMAT_1_RESTORE_FILE).delete();
     }
 
     /** Returns the resume note if its generation has neither become current nor been deleted, otherwise null. */
@@ -663,7 +658,7 @@ public final class DataDirectory implements Closeable {
         LocalFiles.deleteRecursively(root.resolve("checkpoints"));
         LocalFiles.deleteRecursively(temporary("cut-off"));
         LocalFiles.deleteRecursively(temporary(REPLACED));
-        Files.deleteIfExists(root.resolve(CURRENT + ".tmp"));
+        Files.deleteIfExists(file(CURRENT).temporary());
     }
 
     public void delete(String generation) throws IOException {

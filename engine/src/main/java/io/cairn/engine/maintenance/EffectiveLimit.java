@@ -1,13 +1,11 @@
 package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,8 +76,13 @@ final class EffectiveLimit {
 
     private void read() {
         try {
-            Matcher saved = TEXT.matcher(Files.readString(data.root().resolve(FILE), StandardCharsets.ISO_8859_1));
-            if (!saved.matches() || Long.parseLong(saved.group(5)) != checksum(saved.group(1))) {
+            String text = data.file(FILE).read(StandardCharsets.ISO_8859_1);
+            if (text == null) {
+                inheritedBytes = PENDING; // the data was loaded, restored or salvaged
+                return;
+            }
+            Matcher saved = TEXT.matcher(text);
+            if (!saved.matches() || Long.parseLong(saved.group(5)) != StateFile.checksum(saved.group(1))) {
                 throw new IOException("the file is corrupt or has an unknown format");
             }
             long previousBytes = Long.parseLong(saved.group(2));
@@ -88,8 +91,6 @@ final class EffectiveLimit {
                 upgradeBytes = Long.parseLong(saved.group(3));
                 inheritedBytes = Long.parseLong(saved.group(4));
             }
-        } catch (NoSuchFileException e) {
-            inheritedBytes = PENDING; // the data was loaded, restored or salvaged
         } catch (IOException | NumberFormatException e) {
             LOG.warn(
                     "cannot read the effective limit for maxdisk; keeping all data file={} reason=\"{}\"",
@@ -101,12 +102,6 @@ final class EffectiveLimit {
 
     private static boolean lowers(long previousBytes, long maxBytes) {
         return previousBytes == 0 || maxBytes < previousBytes;
-    }
-
-    private static long checksum(String text) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(text.getBytes(StandardCharsets.ISO_8859_1));
-        return checksum.getValue();
     }
 
     /** Makes a value of the directive the limit. */
@@ -210,7 +205,7 @@ final class EffectiveLimit {
                 text = "cairn 1 " + (isLowered ? 0 : configuredBytes) + " " + upgradeBytes + " " + savedBytes;
             }
             if (!text.equals(savedText)) {
-                data.write(FILE, text + " " + checksum(text) + "\n");
+                data.file(FILE).write(text + " " + StateFile.checksum(text) + "\n");
                 savedText = text;
             }
         }

@@ -3,8 +3,6 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.DataDirectory;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -45,12 +43,11 @@ record ScrubState(
 
     /** Returns the stored state, or null if there is none. An unreadable one only makes the scrub start over. */
     static @Nullable ScrubState read(DataDirectory data) throws IOException {
-        Matcher text;
-        try {
-            text = FORMAT.matcher(new String(Files.readAllBytes(data.root().resolve(FILE)), StandardCharsets.UTF_8));
-        } catch (NoSuchFileException e) {
+        String content = data.file(FILE).read(StandardCharsets.UTF_8);
+        if (content == null) {
             return null;
         }
+        Matcher text = FORMAT.matcher(content);
         if (!text.matches()) {
             LOG.warn("ignoring a malformed file; the scrub starts over file={}", FILE);
             return null;
@@ -69,7 +66,7 @@ record ScrubState(
         StringBuilder text = new StringBuilder("cairn 1 ");
         text.append(generation + " " + startedMillis + " " + completedMillis + " " + position + "\n");
         corrupt.forEach((file, problem) -> text.append(file + " " + problem + "\n"));
-        data.write(FILE, text.toString());
+        data.file(FILE).write(text.toString());
     }
 
     boolean isInProgress() {

@@ -1,21 +1,17 @@
 package io.cairn.replication.replica;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.replay.LaterWrites;
 import io.cairn.engine.rows.StorageException;
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
-import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.Locale;
 import java.util.Set;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -42,7 +38,7 @@ public final class PromotionGuard {
     private static final String HEADER = "cairn-promoted 1\n";
 
     private final Engine engine;
-    private final Path file;
+    private final StateFile file;
     private final Set<String> primaries = new LinkedHashSet<>(); // guarded by this
     private volatile boolean isGuarded;
     private boolean isPromoting; // guarded by this
@@ -50,7 +46,7 @@ public final class PromotionGuard {
     /** Creates the state of a node that is not guarded. */
     public PromotionGuard(Engine engine) {
         this.engine = engine;
-        this.file = engine.options().directory().resolve(FILE);
+        this.file = new StateFile(engine.options().directory().resolve(FILE));
     }
 
     /** Called when the node starts as a replica of its configured primary. */
@@ -78,10 +74,7 @@ public final class PromotionGuard {
         }
         isPromoting = true;
         try {
-            LocalFiles.replace(
-                    file,
-                    ".new",
-                    withChecksum(HEADER + String.join("", primaries)).getBytes(UTF_8));
+            file.write(StateFile.withChecksum(HEADER + String.join("", primaries)));
         } catch (IOException e) {
             throw new StorageException("cannot record the promotion in " + file + ": " + e.getMessage(), e);
         }
@@ -108,10 +101,7 @@ public final class PromotionGuard {
     public synchronized void clear() {
         isGuarded = false;
         try {
-            if (Files.exists(file)) {
-                Files.delete(file);
-                LocalFiles.sync(engine.options().directory());
-            }
+            file.delete();
         } catch (IOException e) {
             LOG.warn("cannot delete the record of the last promotion file={}", file, e);
         }
@@ -152,15 +142,16 @@ public final class PromotionGuard {
 
     private boolean isRecorded(String line) {
         try {
-            String text = new String(Files.readAllBytes(file), UTF_8);
-            String content = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
-            if (content.startsWith(HEADER) && text.equals(withChecksum(content))) {
+            String text = file.read(ISO_8859_1);
+            if (text == null) {
+                return false;
+            }
+            String content = StateFile.verified(text);
+            if (content != null && content.startsWith(HEADER)) {
                 return content.contains("\n" + line);
             }
             LOG.warn(
                     "the record of the last promotion is corrupt or too new, and applies to any primary file={}", file);
-        } catch (NoSuchFileException e) {
-            return false;
         } catch (IOException e) {
             LOG.warn("the record of the last promotion is unreadable, and applies to any primary file={}", file, e);
         }
@@ -169,11 +160,5 @@ public final class PromotionGuard {
 
     private static String line(String host, int port) {
         return host.toLowerCase(Locale.ROOT).replaceAll("[^!-~]", "?") + " " + port + "\n";
-    }
-
-    private static String withChecksum(String content) {
-        CRC32C crc = new CRC32C();
-        crc.update(content.getBytes(UTF_8));
-        return content + Long.toHexString(crc.getValue()) + "\n";
     }
 }

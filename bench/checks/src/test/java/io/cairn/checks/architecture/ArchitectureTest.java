@@ -26,6 +26,9 @@ import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
+import java.nio.file.CopyOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -666,6 +669,22 @@ class ArchitectureTest {
                 .should()
                 .accessField(Clock.class, "SYSTEM")
                 .because("a node has one clock, which tests replace")
+                .check(CLASSES);
+    }
+
+    /** The exceptions rename directories, or large files that they write in parts. */
+    @Test
+    void smallFilesAreReplacedInOnePlace() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(
+                        Module.BENCH.packages(), "io.cairn.platform.files", "io.cairn.engine.directory")
+                .and()
+                .haveNameNotMatching(
+                        ".*\\.(KeyFilterFile|ClassArchive|Archiver|DirectoryStorage|JavaCommand|ExportCommand|RdbFile)\\b.*")
+                .should()
+                .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
+                .because("StateFile syncs and renames in the order that survives a power failure")
                 .check(CLASSES);
     }
 

@@ -1,17 +1,16 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreStamp;
 import io.cairn.platform.Platform;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.OptionalLong;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,9 +22,8 @@ import org.slf4j.LoggerFactory;
  *   applied-bound := version(1) offset(8) stamp crc32c(4)
  * </pre>
  *
- * <p>Before a commit passes the bound, the bound is raised or the file is deleted. The file is never synced. Its stamp
- * therefore has the boot ID and the identity of the row store's file CURRENT, which differs in a copy and is replaced
- * whenever any release opens the store. A file with another version, stamp or checksum is ignored.
+ * <p>Before a commit passes the bound, the bound is raised or the file is deleted. The file is never synced, and
+ * therefore has a {@link StoreStamp}. A file with another version, stamp or checksum is ignored.
  *
  * <p><i>Guarded by the commit lock.</i>
  */
@@ -54,7 +52,7 @@ public final class AppliedBound {
     public static AppliedBound create(Path store, String bootId) throws IOException {
         Path file = store.resolveSibling(FILE);
         Files.deleteIfExists(file);
-        return new AppliedBound(file, stamp(store, bootId));
+        return new AppliedBound(file, StoreStamp.of(store, bootId));
     }
 
     /** Returns the bound that the last user of a row store has left, if it is known. The store must not be open yet. */
@@ -68,7 +66,7 @@ public final class AppliedBound {
             long offset = content.length < FIXED_BYTES
                     ? NONE
                     : ByteBuffer.wrap(content).getLong(1);
-            return Arrays.equals(content, encode(offset, stamp(store, bootId)))
+            return Arrays.equals(content, encode(offset, StoreStamp.of(store, bootId)))
                     ? OptionalLong.of(offset)
                     : OptionalLong.empty();
         } catch (IOException e) {
@@ -77,20 +75,11 @@ public final class AppliedBound {
         }
     }
 
-    private static byte[] stamp(Path store, String bootId) throws IOException {
-        Path current = store.resolve("CURRENT");
-        Map<String, Object> attributes = Files.readAttributes(current, "unix:ino,ctime");
-        String manifest = Files.readString(current, StandardCharsets.ISO_8859_1);
-        return (bootId + " " + attributes.get("ino") + " " + attributes.get("ctime") + " " + manifest)
-                .getBytes(StandardCharsets.UTF_8);
-    }
-
     private static byte[] encode(long offset, byte[] stamp) {
         ByteBuffer content = ByteBuffer.allocate(FIXED_BYTES + stamp.length);
         content.put(VERSION).putLong(offset).put(stamp);
-        CRC32C crc = new CRC32C();
-        crc.update(content.array(), 0, content.position());
-        return content.putInt((int) crc.getValue()).array();
+        return content.putInt(StateFile.checksum(content.array(), 0, content.position()))
+                .array();
     }
 
     /** Prepares for a commit. A primary keeps no bound, and an earlier one would be too low after its demotion. */

@@ -1,6 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -135,7 +135,7 @@ public final class Divergence {
         }
         String line = found.offset() + " " + found.command() + " " + found.reason() + "\n";
         try {
-            LocalFiles.replace(to, ".new", line.getBytes(StandardCharsets.UTF_8));
+            new StateFile(to).write(line);
         } catch (IOException e) {
             throw new io.cairn.engine.rows.StorageException("failed to record the divergence", e);
         }

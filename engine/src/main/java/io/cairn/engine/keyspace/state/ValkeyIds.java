@@ -1,10 +1,9 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,9 +34,8 @@ public final class ValkeyIds {
     /** Loads the file if it exists. */
     public ValkeyIds(Path file) throws IOException {
         this.file = file;
-        if (Files.exists(file)) {
-            ids = Files.readAllLines(file, StandardCharsets.ISO_8859_1);
-        }
+        String text = new StateFile(file).read(StandardCharsets.UTF_8);
+        ids = text == null ? List.of() : text.lines().toList();
     }
 
     /** Durably adds an ID. It must be called before the first byte of that stream is logged. */
@@ -48,7 +46,7 @@ public final class ValkeyIds {
         List<String> next = new ArrayList<>(ids.subList(Math.max(0, ids.size() + 1 - MAX_IDS), ids.size()));
         next.add(id);
         if (file != null) {
-            LocalFiles.replace(file, ".new", (String.join("\n", next) + "\n").getBytes(StandardCharsets.ISO_8859_1));
+            new StateFile(file).write(String.join("\n", next) + "\n");
         }
         ids = next;
     }

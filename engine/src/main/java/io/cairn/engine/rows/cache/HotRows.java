@@ -1,17 +1,10 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.platform.files.StateFile;
 import io.cairn.platform.heap.HeapLimit;
-import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
-import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.zip.CRC32C;
-import java.util.zip.CheckedInputStream;
-import java.util.zip.CheckedOutputStream;
 
 /**
  * A Bloom filter of the cached rows that were being read, with two bytes per row. It is saved as a hint, from which the
@@ -76,23 +69,13 @@ public final class HotRows {
 
     /** Replaces a file with this filter. The file is not synced. */
     public void write(Path file) throws IOException {
-        Path partial = file.resolveSibling(file.getFileName() + ".new");
-        try {
-            CRC32C checksum = new CRC32C();
-            try (DataOutputStream out = new DataOutputStream(
-                    new CheckedOutputStream(new BufferedOutputStream(Files.newOutputStream(partial)), checksum))) {
-                out.writeInt(MAGIC);
-                out.writeLong(keys);
-                out.writeLong(elements);
-                for (long word : words) {
-                    out.writeLong(word);
-                }
-                out.writeInt((int) checksum.getValue());
+        new StateFile(file).writeBinary(MAGIC, out -> {
+            out.writeLong(keys);
+            out.writeLong(elements);
+            for (long word : words) {
+                out.writeLong(word);
             }
-            Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-        } finally {
-            Files.deleteIfExists(partial);
-        }
+        });
     }
 
     /**
@@ -105,22 +88,15 @@ public final class HotRows {
         if (count < 1 || count > maxWords()) {
             throw new IOException("the file is truncated or too large for the heap");
         }
-        CRC32C checksum = new CRC32C();
-        try (DataInputStream in = new DataInputStream(
-                new CheckedInputStream(new BufferedInputStream(Files.newInputStream(file)), checksum))) {
-            if (in.readInt() != MAGIC) {
-                throw new IOException("the file has an unknown format");
-            }
+        try (StateFile.BinaryInput in = new StateFile.BinaryInput(file)) {
+            in.requireMagic(MAGIC);
             HotRows hot = new HotRows((count - 1) * ROWS_PER_WORD);
             hot.keys = in.readLong();
             hot.elements = in.readLong();
             for (int i = 0; i < count; i++) {
                 hot.words[i] = in.readLong();
             }
-            int expected = (int) checksum.getValue();
-            if (in.readInt() != expected) {
-                throw new IOException("the file has a wrong checksum");
-            }
+            in.requireChecksum();
             return hot;
         }
     }

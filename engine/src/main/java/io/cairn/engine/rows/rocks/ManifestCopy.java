@@ -5,6 +5,7 @@ import io.cairn.platform.files.Directory;
 import io.cairn.platform.files.FsDirectory;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.files.OpenFile;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -108,7 +109,7 @@ public final class ManifestCopy {
             scrubManifest(rewritten);
             byte[] current = (name + "\n").getBytes(StandardCharsets.US_ASCII);
             if (!LocalFiles.hasContent(directory.resolve(CURRENT), current) && isStillCurrent()) {
-                LocalFiles.replace(directory.resolve(CURRENT), ".tmp", current);
+                new StateFile(directory.resolve(CURRENT), ".tmp").write(name + "\n");
                 rewritten.add(CURRENT);
             }
         } catch (IOException e) {

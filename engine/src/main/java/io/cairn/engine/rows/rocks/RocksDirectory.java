@@ -3,6 +3,7 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.StoreStamp;
 import io.cairn.engine.rows.buffer.Journal;
 import io.cairn.platform.Platform;
 import java.io.IOException;
@@ -11,7 +12,6 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.rocksdb.Options;
@@ -81,7 +81,7 @@ public final class RocksDirectory {
         try {
             boolean isUnchanged = Platform.CURRENT.hasInodes()
                     && Files.exists(boot)
-                    && Arrays.equals(Files.readAllBytes(boot), bootMarker(directory, bootId));
+                    && Arrays.equals(Files.readAllBytes(boot), StoreStamp.of(directory, bootId));
             deleteRocksWal(directory);
             database = RocksDatabase.open(directory, BackgroundErrors.startOptions(directory, options));
             if (!isUnchanged) {
@@ -94,7 +94,7 @@ public final class RocksDirectory {
             throw RocksFailures.of("delete the stale journal in " + directory, e);
         }
         try {
-            Files.write(boot, bootMarker(directory, bootId));
+            Files.write(boot, StoreStamp.of(directory, bootId));
         } catch (IOException e) {
             LOG.warn(
                     "cannot write the boot ID file (BOOT); the next start will replay more of the WAL reason=\"{}\"",
@@ -115,18 +115,6 @@ public final class RocksDirectory {
                 }
             }
         }
-    }
-
-    private static byte[] bootMarker(Path directory, String bootId) throws IOException {
-        Path current = directory.resolve("CURRENT");
-        if (!Files.exists(current) || !Platform.CURRENT.hasInodes()) {
-            return new byte[] {0};
-        }
-        // The inode and ctime differ in every copy, however it is made, and stay the same when the directory is moved.
-        Map<String, Object> attributes = Files.readAttributes(current, "unix:ino,ctime");
-        String manifest = Files.readString(current, StandardCharsets.ISO_8859_1);
-        return (bootId + " " + attributes.get("ino") + " " + attributes.get("ctime") + " " + manifest)
-                .getBytes(StandardCharsets.UTF_8);
     }
 
     /** Deletes the files whose names match a pattern. */

@@ -6,6 +6,7 @@ import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.SystemError;
+import io.cairn.platform.files.StateFile;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -16,7 +17,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,7 +108,7 @@ public final class StateCopy {
             out.writeInt(row.length);
             out.write(row);
         }
-        out.writeInt(checksum(bytes.toByteArray(), bytes.size()));
+        out.writeInt(StateFile.checksum(bytes.toByteArray(), 0, bytes.size()));
         Files.write(directory.resolve(FILE), bytes.toByteArray());
     }
 
@@ -126,7 +126,7 @@ public final class StateCopy {
         }
         int checked = bytes.limit() - Integer.BYTES;
         if (checked >= Integer.BYTES + Long.BYTES
-                && bytes.getInt(checked) == checksum(bytes.array(), checked)
+                && bytes.getInt(checked) == StateFile.checksum(bytes.array(), 0, checked)
                 && bytes.getInt() == MAGIC
                 && bytes.getLong() == latestSequence(database)) {
             for (byte[] key : KEYS) {
@@ -142,11 +142,5 @@ public final class StateCopy {
         long[] latest = new long[1];
         database.work("read its statistics", db -> latest[0] = db.getLatestSequenceNumber());
         return latest[0];
-    }
-
-    private static int checksum(byte[] bytes, int length) {
-        CRC32C crc = new CRC32C();
-        crc.update(bytes, 0, length);
-        return (int) crc.getValue();
     }
 }

@@ -1,6 +1,6 @@
 package io.cairn.server.config;
 
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -25,7 +25,6 @@ import java.util.Set;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class PrivateFile {
-    private static final String SUFFIX = ".tmp";
     private static final Set<PosixFilePermission> OWNER =
             EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
 
@@ -33,13 +32,14 @@ public final class PrivateFile {
 
     /** Replaces a file atomically and durably. Calls are serialized because they use the same temporary file name. */
     public static synchronized void replace(Path path, byte[] text) throws IOException {
-        Path temporary = path.resolveSibling(path.getFileName() + SUFFIX);
+        StateFile target = new StateFile(path, ".tmp");
+        Path temporary = target.temporary();
         if (Files.isDirectory(temporary, LinkOption.NOFOLLOW_LINKS)) {
             throw new FileSystemException(temporary.toString(), null, "Is a directory");
         }
         Files.deleteIfExists(temporary);
         try {
-            LocalFiles.replace(path, SUFFIX, file -> create(file, text, path), () -> {});
+            target.write(file -> create(file, text, path), () -> {});
         } catch (IOException e) {
             Files.deleteIfExists(temporary);
             throw e;

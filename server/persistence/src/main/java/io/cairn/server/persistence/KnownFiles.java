@@ -1,10 +1,10 @@
 package io.cairn.server.persistence;
 
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -26,9 +26,11 @@ final class KnownFiles {
     private static final int FIELDS = 3;
 
     private final Path directory;
+    private final StateFile list;
 
     KnownFiles(Path directory) {
         this.directory = directory;
+        this.list = new StateFile(directory.resolve(NAME), ".tmp");
     }
 
     /**
@@ -45,19 +47,12 @@ final class KnownFiles {
         lines.removeIf(line ->
                 line.split(" ", FIELDS).length == FIELDS && line.split(" ", FIELDS)[FIELDS - 1].equals(name(file)));
         lines.add(line(file));
-        Path temporary = directory.resolve(NAME + ".tmp");
-        Files.write(temporary, lines, StandardCharsets.UTF_8);
-        Files.move(temporary, directory.resolve(NAME), StandardCopyOption.ATOMIC_MOVE);
+        list.writeUnsynced(out -> out.write((String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8)));
     }
 
     private List<String> lines() throws IOException {
-        Path known = directory.resolve(NAME);
-        // Unlike readAllLines, this also decodes corrupt bytes.
-        List<String> lines = Files.exists(known)
-                ? new String(Files.readAllBytes(known), StandardCharsets.UTF_8)
-                        .lines()
-                        .toList()
-                : List.of();
+        String text = list.read(StandardCharsets.UTF_8);
+        List<String> lines = text == null ? List.of() : text.lines().toList();
         return !lines.isEmpty() && lines.get(0).equals(FORMAT) ? lines : List.of(FORMAT);
     }
 

@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
@@ -36,9 +37,7 @@ public record RestoreMark(Path directory) {
     /** Deletes the file if it exists. A failure is only logged, because a file that remains discards no data. */
     public void delete() {
         try {
-            if (Files.deleteIfExists(file())) {
-                LocalFiles.sync(directory);
-            }
+            new StateFile(file()).delete();
         } catch (IOException e) {
             LOG.warn("cannot delete the record of the restore file={}", file(), e);
         }

@@ -1,12 +1,12 @@
 package io.cairn.server.replication;
 
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -33,7 +33,7 @@ final class KnownPeers {
     private static final Pattern PEER = Pattern.compile("[a-z ]+ at [!-~]{1,300}");
     private static final String UNKNOWN = "node at ?";
 
-    private final Path file;
+    private final StateFile file;
     private final Executor threads;
     private final Object writing = new Object();
     private volatile List<String> peers;
@@ -41,21 +41,20 @@ final class KnownPeers {
 
     /** @param threads runs each blocking task on its own thread */
     KnownPeers(Path directory, Executor threads) {
-        this.file = directory.resolve(FILE);
+        this.file = new StateFile(directory.resolve(FILE));
         this.threads = threads;
         this.peers = read(file);
     }
 
-    private static List<String> read(Path file) {
+    private static List<String> read(StateFile file) {
         try {
-            return Files.notExists(file)
-                    ? List.of()
-                    : Files.readAllLines(file, StandardCharsets.ISO_8859_1).stream()
-                            .filter(line -> !line.isBlank())
-                            .map(line -> PEER.matcher(line).matches() ? line : UNKNOWN)
-                            .distinct()
-                            .limit(MAX_PEERS)
-                            .toList();
+            return Objects.requireNonNullElse(file.read(StandardCharsets.ISO_8859_1), "")
+                    .lines()
+                    .filter(line -> !line.isBlank())
+                    .map(line -> PEER.matcher(line).matches() ? line : UNKNOWN)
+                    .distinct()
+                    .limit(MAX_PEERS)
+                    .toList();
         } catch (IOException e) {
             LOG.warn("cannot read the list of known peers file={} reason=\"{}\"", file, e.toString());
             return List.of(UNKNOWN);
@@ -85,8 +84,7 @@ final class KnownPeers {
     private void write() {
         synchronized (writing) {
             try {
-                LocalFiles.replace(
-                        file, ".new", (String.join("\n", peers) + "\n").getBytes(StandardCharsets.ISO_8859_1));
+                file.write(String.join("\n", peers) + "\n");
             } catch (IOException e) {
                 hasWriteFailed = true;
                 LOG.warn("cannot write the list of known peers file={} reason=\"{}\"", file, e.toString());

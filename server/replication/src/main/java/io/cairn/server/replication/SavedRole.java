@@ -3,6 +3,7 @@ package io.cairn.server.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,20 +29,19 @@ final class SavedRole {
     private static final String HEADER = "cairn-replicaof 1\n";
     private static final Pattern CONTENT = Pattern.compile(HEADER + "(\\S+ [0-9]{1,5})\n");
 
-    private final Path directory;
-    private final Path file;
+    private final StateFile file;
 
     SavedRole(Path directory) {
-        this.directory = directory;
-        this.file = directory.resolve("REPLICAOF");
+        this.file = new StateFile(directory.resolve("REPLICAOF"));
     }
 
     /** Returns the primary as a value of {@code replicaof}, which is empty if none is saved. */
     String read() throws IOException {
-        if (!Files.exists(file)) {
+        String text = file.read(UTF_8);
+        if (text == null) {
             return "";
         }
-        Matcher content = CONTENT.matcher(new String(Files.readAllBytes(file), UTF_8));
+        Matcher content = CONTENT.matcher(text);
         if (!content.matches()) {
             throw new IOException(
                     file + " is corrupt or too new: set replicaof, or delete the file to start as a primary");
@@ -53,16 +53,15 @@ final class SavedRole {
         if (!CONTENT.matcher(content(primary)).matches()) {
             throw new IOException("the address of the primary is invalid");
         }
-        LocalFiles.replace(file, ".new", content(primary).getBytes(UTF_8));
+        file.write(content(primary));
     }
 
     /** Deletes the file unless it names this primary. A failure is only logged, because a primary ignores the file. */
     void keepOnlyFor(String primary) {
         try {
             String fence = primary.replaceFirst(" [0-9]+$", " 0");
-            if (Files.exists(file) && !names(primary) && !names(fence)) {
-                Files.deleteIfExists(file);
-                LocalFiles.sync(directory);
+            if (Files.exists(file.path()) && !names(primary) && !names(fence)) {
+                file.delete();
                 LOG.info("discarded the saved role, which no longer applies file={} replicaof=\"{}\"", file, primary);
             }
         } catch (IOException e) {
@@ -71,7 +70,7 @@ final class SavedRole {
     }
 
     private boolean names(String primary) throws IOException {
-        return LocalFiles.hasContent(file, content(primary).getBytes(UTF_8));
+        return LocalFiles.hasContent(file.path(), content(primary).getBytes(UTF_8));
     }
 
     private static String content(String primary) {

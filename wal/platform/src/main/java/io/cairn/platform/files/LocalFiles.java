@@ -9,7 +9,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -22,13 +21,6 @@ import java.util.stream.Stream;
  */
 public final class LocalFiles {
     private static final int READ_BYTES = 256 << 10;
-
-    /** The new content of a file that is being replaced. */
-    @FunctionalInterface
-    public interface Content {
-        /** Creates or overwrites the temporary file, and sets its attributes. It need not sync. */
-        void writeTo(Path temporary) throws IOException;
-    }
 
     private LocalFiles() {}
 
@@ -51,30 +43,6 @@ public final class LocalFiles {
             }
             channel.force(true);
         }
-    }
-
-    /** Replaces or creates a small file with the given bytes; see {@link #replace(Path, String, Content, Runnable)}. */
-    public static void replace(Path file, String suffix, byte[] content) throws IOException {
-        replace(file, suffix, temporary -> Files.write(temporary, content), () -> {});
-    }
-
-    /**
-     * Replaces or creates a small file atomically and durably: writes a temporary file beside it, syncs that, renames
-     * it, and syncs the directory. After a crash or a failure, the file has either its old or its new content, and the
-     * temporary file may remain. Calls for the same file must not overlap.
-     *
-     * @param suffix what the name of the temporary file adds to that of the file
-     * @param beforeRename runs once the temporary file is durable; until then, a failure leaves the old content
-     */
-    public static void replace(Path file, String suffix, Content content, Runnable beforeRename) throws IOException {
-        Path temporary = file.resolveSibling(file.getFileName() + suffix);
-        DiskCalls.sync(temporary, () -> {
-            content.writeTo(temporary);
-            Platform.CURRENT.sync(temporary);
-        });
-        beforeRename.run();
-        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
-        sync(file.resolveSibling(""));
     }
 
     /** Whether a direct read of an existing file succeeds. */

@@ -1,5 +1,6 @@
 /**
- * Access to local files. {@link io.cairn.platform.files.LocalFiles} has the durable writes, and {@link
+ * Access to local files. {@link io.cairn.platform.files.StateFile} and {@link
+ * io.cairn.platform.files.LocalFiles} have the durable writes, and {@link
  * io.cairn.platform.files.DiskCalls} observes them. {@link io.cairn.platform.files.Directory} is an interface, so that
  * tests can simulate any disk failure.
  */

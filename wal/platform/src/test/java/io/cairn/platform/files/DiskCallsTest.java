@@ -18,7 +18,7 @@ class DiskCallsTest {
     void countsEverySyncBelowItsDirectoryAndNoOther(@TempDir Path root) throws IOException {
         Path data = Files.createDirectory(root.resolve("data"));
         try (DiskCalls calls = DiskCalls.watch(data)) {
-            LocalFiles.replace(data.resolve("state"), ".tmp", new byte[1]);
+            new StateFile(data.resolve("state")).write("1");
             try (OpenFile segment = FsDirectory.open(data.resolve("wal")).create("segment")) {
                 segment.sync();
             }

@@ -1,8 +1,7 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
@@ -19,7 +18,7 @@ public final class DurableFiles {
     /** Replaces a file atomically and durably. */
     public static void write(Path file, String text) throws IOException {
         try {
-            LocalFiles.replace(file, NEXT, text.getBytes(StandardCharsets.UTF_8));
+            new StateFile(file, NEXT).write(text);
         } catch (IOException e) {
             throw IoErrors.writing(file, e);
         }

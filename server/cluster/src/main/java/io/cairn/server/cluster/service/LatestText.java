@@ -1,12 +1,12 @@
 package io.cairn.server.cluster.service;
 
+import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -125,9 +125,7 @@ final class LatestText implements AutoCloseable {
     }
 
     private static int checksum(byte[] bytes, int from) {
-        CRC32C sum = new CRC32C();
-        sum.update(bytes, from, bytes.length - from);
-        return (int) sum.getValue();
+        return StateFile.checksum(bytes, from, bytes.length);
     }
 
     @Override

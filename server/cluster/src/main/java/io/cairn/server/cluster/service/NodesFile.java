@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigText;
 import java.io.IOException;
@@ -208,7 +209,7 @@ final class NodesFile implements AutoCloseable {
     private void replace(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
         synchronized (replacing) {
-            LocalFiles.replace(path, ".tmp", temporary -> Files.write(temporary, bytes), latest::leave);
+            new StateFile(path, ".tmp").write(temporary -> Files.write(temporary, bytes), latest::leave);
             shown = bytes;
         }
     }

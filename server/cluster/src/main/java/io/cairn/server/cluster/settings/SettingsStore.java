@@ -1,12 +1,11 @@
 package io.cairn.server.cluster.settings;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.server.config.PrivateFile;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
@@ -63,7 +62,7 @@ final class SettingsStore {
 
     /** Whether the file, if there must be one, passes its checksum. Otherwise the next write replaces it. */
     boolean verify() throws IOException {
-        if (stored == null || isIntact(path)) {
+        if (stored == null || new StateFile(path).isIntact()) {
             return true;
         }
         stored = null;
@@ -79,10 +78,10 @@ final class SettingsStore {
 
     /** Reads the file, or returns null if there is none. */
     private static @Nullable SettingsFile read(Path path) throws IOException {
-        if (!Files.exists(path)) {
+        String text = new StateFile(path).read(StandardCharsets.ISO_8859_1);
+        if (text == null) {
             return null;
         }
-        String text = Files.readString(path, StandardCharsets.ISO_8859_1);
         String header = text.lines().findFirst().orElse("");
         if (header.matches(SettingsText.FORMAT + "[0-9]+")
                 && !List.of(SettingsText.FORMAT_1, SettingsText.FORMAT_2).contains(header)) {
@@ -97,16 +96,6 @@ final class SettingsStore {
                             + " which then sends the shared settings and users again. A node outside a group then has only the users of"
                             + " its own files",
                     e);
-        }
-    }
-
-    /** Whether the file on the disk exists and passes its checksum. */
-    private static boolean isIntact(Path path) throws IOException {
-        try (InputStream in = LocalFiles.readUncached(path)) {
-            SettingsText.parse(new String(in.readAllBytes(), StandardCharsets.ISO_8859_1));
-            return true;
-        } catch (NoSuchFileException | IllegalArgumentException e) {
-            return false;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.settings;
 
+import io.cairn.platform.files.StateFile;
 import io.cairn.server.cluster.settings.SettingsDocument.Entry;
 import io.cairn.server.cluster.settings.SettingsDocument.Revisions;
 import io.cairn.server.settings.Setting;
@@ -15,7 +16,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +53,7 @@ final class SettingsText {
         StringBuilder text = new StringBuilder(FORMAT_1 + "\n");
         document.entries()
                 .forEach((setting, entry) -> text.append(fields(setting, entry)).append('\n'));
-        return withChecksum(text.toString());
+        return StateFile.withChecksum(text.toString());
     }
 
     /** The text in format 2. */
@@ -70,7 +70,7 @@ final class SettingsText {
             lines.add(BASELINES);
             new TreeMap<>(baselines).forEach((setting, baseline) -> lines.add(fields(setting, baseline)));
         }
-        return withChecksum(String.join("\n", lines) + "\n");
+        return StateFile.withChecksum(String.join("\n", lines) + "\n");
     }
 
     private static String fields(Setting setting, Entry entry) {
@@ -98,8 +98,10 @@ final class SettingsText {
 
     /** Parses either format, or throws an {@link IllegalArgumentException}. */
     static SettingsFile parse(String text) {
-        String body = text.substring(0, text.lastIndexOf('\n', text.length() - 2) + 1);
-        require(withChecksum(body).equals(text), "checksum mismatch");
+        String body = StateFile.verified(text);
+        if (body == null) {
+            throw new IllegalArgumentException("checksum mismatch");
+        }
         List<List<String>> lines =
                 body.lines().skip(1).map(line -> List.of(line.split(" ", -1))).toList();
         if (body.startsWith(FORMAT_1 + "\n")) {
@@ -182,12 +184,6 @@ final class SettingsText {
 
     private static String unescape(String text) {
         return URLDecoder.decode(text, StandardCharsets.UTF_8);
-    }
-
-    static String withChecksum(String body) {
-        CRC32C checksum = new CRC32C();
-        checksum.update(body.getBytes(StandardCharsets.ISO_8859_1));
-        return body + Long.toHexString(checksum.getValue()) + "\n";
     }
 
     private static void require(boolean holds, String otherwise) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.StateFile;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.Command;
@@ -344,7 +345,7 @@ class SharedSettingsTest {
 
     @Test
     void trustsOnlyARevocationAgainstTheBaselinesOfRelease13() throws IOException {
-        String text = SettingsText.withChecksum("cairn-settings 1\nuser app 2 =on+%7Ea* - - shared\n");
+        String text = StateFile.withChecksum("cairn-settings 1\nuser app 2 =on+%7Ea* - - shared\n");
         Files.writeString(file(), text);
         start("user app on >earlier");
         assertEquals(List.of(), users.find("app").user().hashes());
@@ -358,7 +359,7 @@ class SharedSettingsTest {
 
     @Test
     void readsFormat2() throws IOException {
-        Files.writeString(file(), SettingsText.withChecksum("""
+        Files.writeString(file(), StateFile.withChecksum("""
                 cairn-settings 2
                 complete 3 2 2
                 local repl
@@ -416,11 +417,11 @@ class SharedSettingsTest {
     @Test
     void readsFormat1AndRefusesALaterOne() throws IOException {
         String body = "directive timeout 1 =7 =0 =0 shared\nuser app 2 =on+%7Ea* - - shared\n";
-        Files.writeString(file(), SettingsText.withChecksum("cairn-settings 1\n" + body));
+        Files.writeString(file(), StateFile.withChecksum("cairn-settings 1\n" + body));
         start("");
         assertTimeout("7");
         assertTrue(settings.live.value(APP).contains(" ~a* "));
-        Files.writeString(file(), SettingsText.withChecksum("cairn-settings 3\n" + body));
+        Files.writeString(file(), StateFile.withChecksum("cairn-settings 3\n" + body));
         assertTrue(assertThrows(IOException.class, this::restart).getMessage().contains("use the version"));
     }
 
@@ -459,7 +460,7 @@ class SharedSettingsTest {
             }
             SettingsDocument parsed;
             try {
-                parsed = SettingsText.parse(SettingsText.withChecksum("cairn-settings " + text + "\n"))
+                parsed = SettingsText.parse(StateFile.withChecksum("cairn-settings " + text + "\n"))
                         .document();
             } catch (IllegalArgumentException e) {
                 refused++;

@@ -1,6 +1,7 @@
 package io.cairn.server.cluster.settings;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.StateFile;
 import io.cairn.server.backup.storage.Checksums;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +39,7 @@ record Machine(Path home, boolean hasAclFile) {
         String rules = " =on+sanitize-payload+%23" + Checksums.of(INITIAL) + "+%7E*+resetchannels+%2B%40all";
         Files.writeString(
                 settingsFile(),
-                SettingsText.withChecksum("cairn-settings 1\nuser former 1 -" + rules + rules + " shared\n"));
+                StateFile.withChecksum("cairn-settings 1\nuser former 1 -" + rules + rules + " shared\n"));
     }
 
     Path configFile() {

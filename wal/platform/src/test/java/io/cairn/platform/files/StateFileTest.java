@@ -3,6 +3,7 @@ package io.cairn.platform.files;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
@@ -15,17 +16,17 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class LocalFilesTest {
+class StateFileTest {
     @Test
     void replaceSyncsTheContentBeforeTheRenameAndTheDirectoryAfterIt(@TempDir Path data) throws IOException {
         Path file = data.resolve("state");
         List<Long> syncs = new ArrayList<>();
         try (DiskCalls calls = DiskCalls.watch(data)) {
-            LocalFiles.Content content = temporary -> {
+            StateFile.Content<Path> content = temporary -> {
                 assertTrue(calls.isSyncingStateFile(), "a write that hangs must be noticed too");
                 Files.writeString(temporary, "new");
             };
-            LocalFiles.replace(file, ".tmp", content, () -> {
+            new StateFile(file).write(content, () -> {
                 assertFalse(Files.exists(file));
                 syncs.add(calls.syncs());
             });
@@ -38,16 +39,31 @@ class LocalFilesTest {
     @Test
     void aFailedReplaceKeepsTheOldContentAndDoesNotAffectTheNextOne(@TempDir Path data) throws IOException {
         Path file = Files.writeString(data.resolve("state"), "old");
-        LocalFiles.Content torn = temporary -> {
+        StateFile.Content<Path> torn = temporary -> {
             Files.writeString(temporary, "the first half");
             throw new IOException("the disk is full");
         };
-        assertThrows(IOException.class, () -> LocalFiles.replace(file, ".new", torn, () -> fail("renamed")));
+        assertThrows(IOException.class, () -> new StateFile(file).write(torn, () -> fail("renamed")));
         assertEquals("old", Files.readString(file));
         assertTrue(Files.exists(data.resolve("state.new")));
 
-        LocalFiles.replace(file, ".new", new byte[] {1});
+        new StateFile(file).write("\1");
         assertArrayEquals(new byte[] {1}, Files.readAllBytes(file));
         assertFalse(Files.exists(data.resolve("state.new")));
+    }
+
+    @Test
+    void detectsEveryChangeAndTruncationOfAText(@TempDir Path data) throws IOException {
+        StateFile file = new StateFile(data.resolve("state"));
+        assertFalse(file.isIntact());
+        String text = StateFile.withChecksum("one\ntwo\n");
+        file.write(text);
+        assertTrue(file.isIntact());
+        assertEquals("one\ntwo\n", StateFile.verified(text));
+        for (int i = 0; i < text.length(); i++) {
+            assertNull(StateFile.verified(text.substring(0, i)));
+            assertNull(StateFile.verified(text.substring(0, i) + "?" + text.substring(i + 1)));
+        }
+        assertEquals(0xE3069283L, StateFile.checksum("123456789"), "the check value of CRC-32C");
     }
 }
