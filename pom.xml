@@ -41,6 +41,8 @@
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
     <archunit.version>1.5.0</archunit.version>
+    <asm.version>9.9.1</asm.version>
+    <async-profiler.version>4.6</async-profiler.version>
     <aws-sdk.version>2.61.7</aws-sdk.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <chartjs.version>4.5.1</chartjs.version>
@@ -358,6 +360,16 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.ow2.asm</groupId>
+        <artifactId>asm-tree</artifactId>
+        <version>${asm.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>tools.profiler</groupId>
+        <artifactId>async-profiler</artifactId>
+        <version>${async-profiler.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -19,6 +19,7 @@ import io.cairn.bench.recovery.SynchronousCommand;
 import io.cairn.bench.release.ReportCommand;
 import io.cairn.bench.scale.ApplicationsCommand;
 import io.cairn.bench.scale.EvictionCommand;
+import io.cairn.bench.scale.LocksCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SearchCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
@@ -43,6 +44,7 @@ import picocli.CommandLine.Model.OptionSpec;
             CompareCommand.class,
             CommandsCommand.class,
             EventLoopsCommand.class,
+            LocksCommand.class,
             ScaleCommand.class,
             ApplicationsCommand.class,
             SlowDiskCommand.class,

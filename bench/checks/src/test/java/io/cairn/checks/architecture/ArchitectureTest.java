@@ -76,6 +76,9 @@ class ArchitectureTest {
         BENCH(
                 "io.netty..",
                 "org.openjdk.jmh..",
+                "org.objectweb.asm..",
+                "jdk.jfr..",
+                "com.sun.tools.attach..",
                 "org.HdrHistogram..",
                 "org.apache.lucene..",
                 "org.tartarus.snowball..",
