@@ -193,4 +193,9 @@ public interface RowStore extends RowView, RowSink {
 
     /** Statistics for INFO, such as memtable bytes and cache hits. The names are stable. */
     Map<String, Long> stats();
+
+    /** At least those {@link #stats} that give the memory of the caches, the write buffer and the key filter. */
+    default Map<String, Long> memoryStats() {
+        return stats();
+    }
 }

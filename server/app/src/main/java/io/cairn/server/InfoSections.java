@@ -160,7 +160,7 @@ final class InfoSections {
                                         .sum()),
                 new MemoryBudgetInfo(
                         new EngineSettings(configuration).budget(),
-                        () -> engine.keyspace().store().stats(),
+                        () -> engine.keyspace().store().memoryStats(),
                         () -> accessTableBytes() + parts.search().cacheBytes()));
     }
 
@@ -181,7 +181,7 @@ final class InfoSections {
     /** Without maxdisk, commits do not track the live data. The size of the store is known anyway, but includes garbage. */
     private long storeBytes(InfoSection.Fields fields) {
         return engine.keyspace().store() instanceof DiskStore disk
-                ? disk.fileBytes() + fields.storeStats(disk::stats).getOrDefault("memtable_bytes", 0L)
+                ? disk.fileBytes() + fields.storeStats(disk::memoryStats).getOrDefault("memtable_bytes", 0L)
                 : 0;
     }
 

@@ -18,10 +18,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** The Server and Persistence sections of INFO. */
 final class ServerSection {
     private static final long LRU_CLOCK_MAX = (1 << 24) - 1;
+    private static final Pattern SPACES = Pattern.compile("\\s+");
+    private static final String JAVA_VERSION = Runtime.version().toString();
 
     private final Configuration configuration;
     private final Engine engine;
@@ -51,7 +54,7 @@ final class ServerSection {
                             System.getProperty("os.name") + " " + System.getProperty("os.version") + " "
                                     + System.getProperty("os.arch"))
                     .add("arch_bits", 64)
-                    .add("java_version", Runtime.version())
+                    .add("java_version", JAVA_VERSION)
                     .add("multiplexing_api", configuration.text(Directives.IO_TRANSPORT))
                     .add("process_id", ProcessHandle.current().pid())
                     .add("process_supervised", configuration.text(Directives.SUPERVISED))
@@ -74,7 +77,10 @@ final class ServerSection {
                     .add("io_threads_active", 1)
                     .add(
                             "availability_zone",
-                            configuration.text(Directives.AVAILABILITY_ZONE).replaceAll("[\r\n]", " "))
+                            configuration
+                                    .text(Directives.AVAILABILITY_ZONE)
+                                    .replace('\r', ' ')
+                                    .replace('\n', ' '))
                     .add("io_threads", configuration.number(Directives.IO_THREADS))
                     .add("disk_threads", engine.context().diskThreads());
         });
@@ -82,7 +88,8 @@ final class ServerSection {
 
     /** One line for each kind of listener. */
     private List<String> listeners() {
-        String bind = ",bind=" + configuration.text(Directives.BIND).strip().replaceAll("\\s+", ",bind=") + ",port=";
+        String bind = ",bind="
+                + SPACES.matcher(configuration.text(Directives.BIND).strip()).replaceAll(",bind=") + ",port=";
         List<String> lines = new ArrayList<>();
         if (configuration.number(Directives.PORT) > 0) {
             lines.add("name=tcp" + bind + configuration.text(Directives.PORT));

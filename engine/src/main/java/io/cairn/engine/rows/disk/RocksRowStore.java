@@ -40,6 +40,7 @@ import io.cairn.engine.rows.rocks.StateCopy;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.platform.BootId;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -646,6 +647,16 @@ public final class RocksRowStore implements DiskStore {
         idle.stats(stats);
         target.stats(stats);
         reader.stats(stats);
+        caches.stats(stats);
+        keyFilter.stats(stats);
+        return stats;
+    }
+
+    @Override
+    public Map<String, Long> memoryStats() {
+        Map<String, Long> stats = new HashMap<>();
+        database.memoryStats(stats);
+        buffer.stats(stats);
         caches.stats(stats);
         keyFilter.stats(stats);
         return stats;

@@ -333,7 +333,12 @@ public final class RocksDatabase {
 
     /** The total size of the {@link #files}. */
     public long fileBytes() {
-        return Stream.of(Family.values()).mapToLong(this::fileBytes).sum();
+        long[] bytes = new long[1];
+        work(
+                "read its statistics",
+                open -> bytes[0] = open.getAggregatedLongProperty("rocksdb.live-sst-files-size")
+                        + open.getAggregatedLongProperty("rocksdb.live-blob-file-size"));
+        return bytes[0];
     }
 
     /** The size of a column family's SST and blob files, including outdated rows. */
@@ -648,8 +653,8 @@ public final class RocksDatabase {
     /** Adds statistics under their INFO names. */
     public void stats(Map<String, Long> stats) {
         reads.stats(stats);
+        memoryStats(stats);
         work("read its statistics", open -> {
-            stats.put("memtable_bytes", open.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"));
             stats.put("sst_bytes", open.getAggregatedLongProperty("rocksdb.total-sst-files-size"));
             stats.put("live_data_bytes", open.getAggregatedLongProperty("rocksdb.estimate-live-data-size"));
             stats.put(
@@ -662,8 +667,6 @@ public final class RocksDatabase {
             stats.put("write_stopped", open.getLongProperty("rocksdb.is-write-stopped"));
             stats.put("delayed_write_bytes_per_second", open.getLongProperty("rocksdb.actual-delayed-write-rate"));
             stats.put("background_errors", open.getLongProperty("rocksdb.background-errors"));
-            stats.put("block_cache_bytes", tuning.cache().getUsage());
-            stats.put("block_cache_capacity_bytes", tuning.options().blockCacheBytes());
             stats.put("block_cache_max_bytes", tuning.options().maxBlockCacheBytes());
             ticker(stats, "block_cache_hits", TickerType.BLOCK_CACHE_HIT);
             ticker(stats, "block_cache_misses", TickerType.BLOCK_CACHE_MISS);
@@ -674,6 +677,15 @@ public final class RocksDatabase {
             ticker(stats, "flush_written_bytes", TickerType.FLUSH_WRITE_BYTES);
             ticker(stats, "compaction_read_bytes", TickerType.COMPACT_READ_BYTES);
             ticker(stats, "compaction_written_bytes", TickerType.COMPACT_WRITE_BYTES);
+        });
+    }
+
+    /** Adds only the statistics about memory. */
+    public void memoryStats(Map<String, Long> stats) {
+        work("read its statistics", open -> {
+            stats.put("memtable_bytes", open.getAggregatedLongProperty("rocksdb.cur-size-all-mem-tables"));
+            stats.put("block_cache_bytes", tuning.cache().getUsage());
+            stats.put("block_cache_capacity_bytes", tuning.options().blockCacheBytes());
         });
     }
 

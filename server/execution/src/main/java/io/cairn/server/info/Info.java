@@ -8,6 +8,7 @@ import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Reply;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -15,9 +16,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The INFO command over a list of sections. {@code default}, {@code all} and {@code everything} select several
@@ -81,14 +79,16 @@ public final class Info {
         }
         boolean all = wanted.contains("all") || wanted.contains("everything");
         boolean defaults = wanted.isEmpty() || wanted.contains("default");
-        Predicate<InfoSection> named =
-                section -> wanted.contains(section.title().toLowerCase(Locale.ROOT));
-        String text = Stream.concat(
-                        sections.stream().filter(named.or(section -> all || (defaults && section.byDefault()))),
-                        derived.stream().filter(named))
-                .map(section -> "# " + section.title() + "\r\n"
-                        + section.collect(call.batch(), atReset, false).lines())
-                .collect(Collectors.joining("\r\n"));
-        return new Reply.Verbatim("txt", text.getBytes(StandardCharsets.UTF_8));
+        List<InfoSection> offered = new ArrayList<>(sections);
+        offered.addAll(derived);
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < offered.size(); i++) {
+            InfoSection section = offered.get(i);
+            boolean isImplied = i < sections.size() && (all || (defaults && section.byDefault()));
+            if (isImplied || wanted.contains(section.title().toLowerCase(Locale.ROOT))) {
+                section.print(call.batch(), atReset, text.append(text.isEmpty() ? "" : "\r\n"));
+            }
+        }
+        return new Reply.Verbatim("txt", text.toString().getBytes(StandardCharsets.UTF_8));
     }
 }

@@ -23,9 +23,15 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
      * @param resets whether this pass performs a reset
      */
     InfoValues collect(@Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
-        Fields sink = new Fields(batch, atReset, resets);
+        Fields sink = new Fields(batch, atReset, resets, null);
         fields.accept(sink);
         return sink.values;
+    }
+
+    /** Appends the heading and the current values as lines of INFO. */
+    void print(CommandBatch batch, Map<String, Long> atReset, StringBuilder text) {
+        text.append("# ").append(title).append("\r\n");
+        fields.accept(new Fields(batch, atReset, false, text));
     }
 
     /**
@@ -38,9 +44,12 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
         private final @Nullable CommandBatch batch;
         private final Map<String, Long> atReset;
         private final boolean resets;
+        private final @Nullable StringBuilder text; // if present, it takes the place of the values
         private @Nullable Map<String, Long> storeStats;
 
-        private Fields(@Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets) {
+        private Fields(
+                @Nullable CommandBatch batch, Map<String, Long> atReset, boolean resets, @Nullable StringBuilder text) {
+            this.text = text;
             this.batch = batch;
             this.atReset = atReset;
             this.resets = resets;
@@ -61,6 +70,10 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
 
         /** Adds space-separated Redis fields that do not apply to Cairn, with the value 0. Dashboards expect them. */
         public Fields absent(String names) {
+            if (text != null) {
+                text.append(names.replace(" ", ":0\r\n")).append(":0\r\n");
+                return this;
+            }
             for (String name : names.split(" ")) {
                 add(name, 0);
             }
@@ -78,7 +91,11 @@ public record InfoSection(String title, boolean byDefault, Consumer<Fields> fiel
 
         /** Adds a field. {@link InfoValues} lists the types of values. */
         public Fields add(String name, Object value) {
-            values.add(name, value);
+            if (text == null) {
+                values.add(name, value);
+            } else {
+                InfoValues.print(name, value, text);
+            }
             return this;
         }
     }

@@ -5,7 +5,6 @@ import java.math.RoundingMode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.StringJoiner;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -130,19 +129,26 @@ public final class InfoValues {
     /** Formats the values as lines of INFO. */
     public String lines() {
         StringBuilder text = new StringBuilder();
-        values.forEach((name, value) -> {
-            for (Object each : value instanceof List<?> repeated ? repeated : List.of(value)) {
-                text.append(name).append(':').append(each).append("\r\n");
-            }
-        });
+        values.forEach((name, value) -> print(name, value, text));
         return text.toString();
+    }
+
+    static void print(String name, Object value, StringBuilder text) {
+        if (value instanceof Long || value instanceof Integer) {
+            text.append(name).append(':').append(((Number) value).longValue()).append("\r\n");
+        } else if (value instanceof List<?> repeated) {
+            repeated.forEach(each -> print(name, each, text));
+        } else {
+            text.append(name).append(':').append(value).append("\r\n");
+        }
     }
 
     /** Formats the values as the subfields of one line of INFO. */
     @Override
     public String toString() {
-        StringJoiner text = new StringJoiner(",");
-        values.forEach((name, value) -> text.add(name + "=" + value));
+        StringBuilder text = new StringBuilder();
+        values.forEach((name, value) ->
+                text.append(text.isEmpty() ? "" : ",").append(name).append('=').append(value));
         return text.toString();
     }
 }

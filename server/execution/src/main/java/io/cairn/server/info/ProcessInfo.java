@@ -4,6 +4,7 @@ import static io.cairn.server.info.InfoValues.decimal;
 
 import io.cairn.server.command.admin.HotKeysCommands;
 import io.cairn.server.script.Scripts;
+import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.BufferPoolMXBean;
@@ -12,8 +13,6 @@ import java.lang.management.MemoryMXBean;
 import java.lang.management.MemoryUsage;
 import java.lang.management.ThreadMXBean;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.LongAccumulator;
 import java.util.function.Consumer;
@@ -204,7 +203,7 @@ public final class ProcessInfo {
     }
 
     private static String read(String file) {
-        try (InputStream in = Files.newInputStream(Path.of(file))) {
+        try (InputStream in = new FileInputStream(file)) {
             return new String(in.readNBytes(Integer.MAX_VALUE), StandardCharsets.ISO_8859_1);
         } catch (IOException e) {
             return ""; // not Linux: INFO shows zeroes

@@ -19,7 +19,6 @@ import io.cairn.server.stats.Rates;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.IntToLongFunction;
 import java.util.function.Predicate;
@@ -77,9 +76,7 @@ public final class ServerInfo {
                                 count(session -> session.watched().count() > 0))
                         .add(
                                 "total_watched_keys",
-                                sessions.all().stream()
-                                        .mapToLong(session -> session.watched().count())
-                                        .sum())
+                                sum(session -> session.watched().count()))
                         .add("clients_in_timeout_table", count(Session::isBlockedWithTimeout))));
     }
 
@@ -116,29 +113,35 @@ public final class ServerInfo {
     }
 
     private long count(Predicate<Session> which) {
-        return sessions.all().stream().filter(which).count();
+        return sum(session -> which.test(session) ? 1 : 0);
+    }
+
+    private long sum(ToLongFunction<Session> metric) {
+        long sum = 0;
+        for (Session session : sessions.all()) {
+            sum += metric.applyAsLong(session);
+        }
+        return sum;
     }
 
     /** A sum over all clients that have tracking enabled. */
     private long tracked(ToLongFunction<Tracking> metric) {
-        return sessions.all().stream()
-                .map(Session::tracking)
-                .filter(Objects::nonNull)
-                .mapToLong(metric)
-                .sum();
+        return sum(session -> {
+            Tracking tracking = session.tracking();
+            return tracking == null ? 0 : metric.applyAsLong(tracking);
+        });
     }
 
     private long max(ToLongFunction<ClientConnection> bytes) {
-        return sessions.all().stream()
-                .mapToLong(session -> bytes.applyAsLong(session.wire()))
-                .max()
-                .orElse(0);
+        long max = 0;
+        for (Session session : sessions.all()) {
+            max = Math.max(max, bytes.applyAsLong(session.wire()));
+        }
+        return max;
     }
 
     private long ordinary() {
-        return sessions.all().stream()
-                .filter(session -> session.kind() != Session.Kind.REPLICA)
-                .count();
+        return count(session -> session.kind() != Session.Kind.REPLICA);
     }
 
     /** The Stats section, followed by the fields of {@code more}. */

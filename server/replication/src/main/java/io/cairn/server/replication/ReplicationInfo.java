@@ -37,6 +37,10 @@ final class ReplicationInfo {
     private final Failover failover;
     private final Configuration configuration;
     private final QuorumInfo quorum;
+    private volatile @Nullable Start start;
+
+    /** The time of the first record of a WAL. Looking it up opens a file. */
+    private record Start(String replicationId, long position, long millis) {}
 
     ReplicationInfo(Engine engine, Replication replication, Failover failover, Configuration configuration) {
         this.failover = failover;
@@ -267,10 +271,23 @@ final class ReplicationInfo {
             return 0;
         }
         try {
-            return Math.max(0, engine.clock().wallMillis() - wal.millisAt(position + 1));
+            return Math.max(0, engine.clock().wallMillis() - millisAfter(wal, position));
         } catch (IOException e) {
             return -1; // Retention has just removed the record.
         }
+    }
+
+    private long millisAfter(Wal wal, long position) throws IOException {
+        if (position != wal.start()) {
+            return wal.millisAt(position + 1);
+        }
+        String id = engine.identity().id();
+        Start known = start;
+        if (known == null || known.position != position || !known.replicationId.equals(id)) {
+            known = new Start(id, position, wal.millisAt(position + 1));
+            start = known;
+        }
+        return known.millis;
     }
 
     private void log(InfoSection.Fields fields) {
