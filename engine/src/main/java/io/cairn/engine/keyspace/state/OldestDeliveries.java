@@ -25,7 +25,7 @@ public final class OldestDeliveries {
      * The start of a group's claim order.
      *
      * @param next the index of the first delivery that is not known to be outdated
-     * @param othersMillis no other entry that can be claimed was delivered before this time
+     * @param othersMillis no other entry that can be claimed from a consumer was delivered before this time
      */
     public record Head(List<Delivery> deliveries, int next, long othersMillis) {
         /** Whether it stays true after a delivery with this time. */

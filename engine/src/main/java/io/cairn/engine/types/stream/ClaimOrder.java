@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * {@link OldestDeliveries}, so a poll reads only the entries that it returns or finds outdated.
  *
  * <p>An ordinary delivery has a later time than all that were remembered, so it needs no update there.
- * {@link StreamGroup} discards them if it sets an earlier time.
+ * {@link StreamGroup} discards them if it sets an earlier time. Nacked entries precede all others, and have an index of their own.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -29,10 +29,8 @@ public final class ClaimOrder {
     /** A shorter list is scanned every time. */
     private static final int REMEMBERED_MIN = 16;
 
-    /** Nacked entries come first, and the others by delivery time. */
-    private static final Comparator<PendingEntry> ORDER = Comparator.comparingLong(PendingEntry::deliveredMillis)
-            .thenComparingLong(PendingEntry::nackNumber)
-            .thenComparing(PendingEntry::id);
+    private static final Comparator<PendingEntry> ORDER =
+            Comparator.comparingLong(PendingEntry::deliveredMillis).thenComparing(PendingEntry::id);
 
     private final StoredStream stream;
     private final StreamGroup group;
@@ -49,6 +47,26 @@ public final class ClaimOrder {
 
     /** Returns the first {@code max} entries that are still in the stream and were delivered up to a time. */
     public List<PendingEntry> first(long max, long latestMillis) {
+        List<PendingEntry> found = new ArrayList<>();
+        if (group.pending() == 0 || stream.length() == 0) {
+            return found;
+        }
+        HeapReservation heap = batch.needs().gather(0);
+        group.visitNacked(id -> {
+            PendingEntry entry = stream.contains(id) ? group.pending(id) : null;
+            if (entry != null && entry.deliveredMillis() <= latestMillis) {
+                heap.add(0);
+                found.add(entry);
+            }
+            return found.size() < max;
+        });
+        if (found.size() < max) {
+            found.addAll(firstOwned(max - found.size(), latestMillis));
+        }
+        return found;
+    }
+
+    private List<PendingEntry> firstOwned(long max, long latestMillis) {
         Head head = known.get(group.identity());
         List<PendingEntry> found = head == null ? null : fromHead(head, max, latestMillis);
         return found == null ? scan(max, latestMillis) : found;
@@ -64,7 +82,10 @@ public final class ClaimOrder {
                 i < deliveries.size() && found.size() < max && deliveries.get(i).millis() <= latestMillis;
                 i++) {
             PendingEntry entry = group.pending(deliveries.get(i).id());
-            if (entry != null && entry.deliveredMillis() == deliveries.get(i).millis() && stream.contains(entry.id())) {
+            if (entry != null
+                    && !entry.isNacked()
+                    && entry.deliveredMillis() == deliveries.get(i).millis()
+                    && stream.contains(entry.id())) {
                 heap.add(entry.consumer().length);
                 found.add(entry);
             } else if (found.isEmpty()) {
@@ -78,14 +99,16 @@ public final class ClaimOrder {
     }
 
     private List<PendingEntry> scan(long max, long latestMillis) {
-        batch.needs().expectRows(group.pending());
+        batch.needs().expectRows(Math.min(group.pending(), stream.length()));
         HeapReservation heap = batch.needs().gather(0);
         Queue<PendingEntry> first = new PriorityQueue<>(ORDER.reversed());
-        group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
+        group.visitPending(stream.state().firstId(), StreamId.LAST, entry -> {
             boolean isIdle = entry.deliveredMillis() <= latestMillis;
             boolean hasRoom = first.size() < REMEMBERED_MAX
                     || (isIdle && first.size() < max && first.element().deliveredMillis() <= latestMillis);
-            if ((hasRoom || ORDER.compare(entry, first.element()) < 0) && (!isIdle || stream.contains(entry.id()))) {
+            if (!entry.isNacked()
+                    && (hasRoom || ORDER.compare(entry, first.element()) < 0)
+                    && (!isIdle || stream.contains(entry.id()))) {
                 if (hasRoom) {
                     heap.add(entry.consumer().length);
                 } else {

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.Packed;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -347,6 +348,8 @@ public final class StoredStream {
                 remaining.add(Map.entry(entries.key(), entries.value()));
             }
         }
+        // A memtable need not sort rows that arrive in order.
+        remaining.sort(Map.Entry.comparingByKey(Arrays::compareUnsigned));
         version = batch.rows().newVersion();
         remaining.forEach(row ->
                 batch.rows().putNew(Family.ROWS, ElementRows.withVersion(version, row.getKey()), row.getValue()));

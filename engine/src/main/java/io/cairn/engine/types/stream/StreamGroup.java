@@ -250,7 +250,6 @@ public final class StreamGroup {
      * @param before the entry's previous state, or null if it was not pending
      */
     public void nack(@Nullable PendingEntry before, StreamId id, long deliveries) {
-        delivers(0);
         if (nextNackNumber < 0) {
             nextNackNumber = lastNackNumber() + 1;
         }
@@ -290,12 +289,14 @@ public final class StreamGroup {
         }
     }
 
-    /** Visits the IDs of the nacked entries in the order of their release. */
-    public void visitNacked(Consumer<StreamId> visitor) {
+    /** Visits the IDs of the nacked entries in the order of their release, until the visitor returns false. */
+    public void visitNacked(Predicate<StreamId> visitor) {
         byte[] scope = StreamRows.scope(stream.version, StreamRows.QUEUED, name);
         try (RowCursor cursor = stream.batch.rows().cursor(Family.ROWS, scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                visitor.accept(StreamRows.id(cursor.key()));
+                if (!visitor.test(StreamRows.id(cursor.key()))) {
+                    return;
+                }
             }
         }
     }

@@ -146,6 +146,31 @@ class RowsReadTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1000, 4000})
+    void claimsWithoutAScanAfterANackOrATrim(int entries) throws IOException {
+        long[] now = {1};
+        try (Node node =
+                new Node(counted(RowStore.class, new MemoryRowStore()), directory, () -> now[0], new Random(1))) {
+            for (int i = 1; i <= entries; i++) {
+                node.call("XADD", "x", Integer.toString(i), "f", "v");
+            }
+            node.call("XGROUP CREATE x g 0".split(" "));
+            node.call("XREADGROUP GROUP g c STREAMS x >".split(" "));
+            String claim = "XREADGROUP GROUP g c COUNT 5 CLAIM 0 STREAMS x >";
+            now[0] = 100;
+            readsOf(node, claim);
+            node.call("XNACK x g FAIL IDS 1 700".split(" "));
+            assertTrue(readsOf(node, claim) < 50, "reads: " + reads);
+
+            for (int kept = 1; kept >= 0; kept--) {
+                node.call("XTRIM", "x", "MAXLEN", Integer.toString(kept));
+                readsOf(node, claim);
+                assertTrue(readsOf(node, claim) < 50, "reads: " + reads);
+            }
+        }
+    }
+
     @Test
     void aLongCommandLeavesTheEventLoopBeforeItReadsElements() throws IOException {
         try (Node node = new Node(counted(RowStore.class, new MemoryRowStore()), directory, () -> 1, new Random(1))) {

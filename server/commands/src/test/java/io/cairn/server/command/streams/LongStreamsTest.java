@@ -37,7 +37,7 @@ class LongStreamsTest extends CommandScript {
         fill(700);
         for (int step = 0; step < 400; step++) {
             int id = 1 + random.nextInt(1000);
-            switch (random.nextInt(14)) {
+            switch (random.nextInt(15)) {
                 case 0 -> call("XREADGROUP GROUP g c COUNT 40 STREAMS s >");
                 case 1 -> call("XACK s g " + id);
                 case 2 -> call("XDEL s " + id);
@@ -46,6 +46,7 @@ class LongStreamsTest extends CommandScript {
                 case 5 -> call("XAUTOCLAIM s g e 0 " + id + " COUNT 5");
                 case 6, 7 -> node.batch().abandon();
                 case 8, 9 -> sleep(random.nextInt(8) - 1);
+                case 10 -> call("XTRIM s MINID " + step);
                 default -> call("XREADGROUP GROUP g d COUNT " + (1 + id / 8) + " CLAIM 1 STREAMS s >");
             }
             assertClaimOrder(random.nextInt(8) == 0 ? Long.MAX_VALUE : 1 + random.nextInt(20), random.nextInt(30));
