@@ -1,8 +1,10 @@
 package io.cairn.engine.rows;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 
 /**
  * A cursor over sorted rows that are addressed by their index.
@@ -19,6 +21,17 @@ public final class IndexedCursor implements RowCursor {
         this.size = size;
         this.keys = keys;
         this.values = values;
+    }
+
+    /** Creates a cursor without rows. */
+    public static IndexedCursor empty() {
+        List<byte[]> none = List.of();
+        return new IndexedCursor(0, none::get, none::get);
+    }
+
+    /** Creates a cursor over the same keys that looks up the value of each. */
+    public IndexedCursor withValues(UnaryOperator<byte[]> ofKey) {
+        return new IndexedCursor(size, keys, index -> ofKey.apply(keys.apply(index)));
     }
 
     @Override

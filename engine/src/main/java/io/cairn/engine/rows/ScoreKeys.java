@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
@@ -26,5 +27,13 @@ public final class ScoreKeys {
         return key.length >= SCORE_END
                 && key[SCORE_AT] == -1
                 && Arrays.equals(key, SCORE_AT, SCORE_END, NO_SCORE, 0, NO_SCORE.length);
+    }
+
+    /** Returns a key above all members of the sorted set to which a key belongs, and below its rank index. */
+    public static byte[] endOfMembers(byte[] key) {
+        return ByteBuffer.allocate(SCORE_END)
+                .put(key, 0, SCORE_AT)
+                .put(NO_SCORE)
+                .array();
     }
 }

@@ -52,7 +52,7 @@ class LargeCollectionsTest {
         Workbench bench = new Workbench(openStore(), Limits.DEFAULT);
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = DataTypes.collection(type)
-                .loader(ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
+                .loader(ELEMENTS, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench::newLoadedVersion);
         filling.into(loader);
         byte[] row = loader.row();
         bench.store.write(rowBatch);

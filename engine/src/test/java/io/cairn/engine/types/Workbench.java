@@ -108,6 +108,11 @@ public final class Workbench implements AutoCloseable {
         batch.begin(NOW);
     }
 
+    /** Allocates a version whose rows are written directly to the store, as in a bulk load. */
+    public long newLoadedVersion() {
+        return context.keyspace().newVersion();
+    }
+
     /** A name about as long as fits into the key of a row, or longer; many of them differ in their last bytes alone. */
     public static String longName(Random random, int kinds) {
         String head = (random.nextBoolean() ? "a" : "b").repeat(LongMemberKey.HEAD_BYTES);

@@ -122,14 +122,20 @@ final class BatchSpill {
             return false;
         }
         if (isLogged && spill == null && refusal == null) {
-            refusal = context.admission().spillRefusal();
+            refusal = replicaRefusal();
         }
         return refusal == null;
     }
 
+    /** Returns which replica has no {@link Slices} and no spills, or null. */
+    @Nullable
+    String replicaRefusal() {
+        return context.admission().spillRefusal();
+    }
+
     /** Fails a unit that this node would log, if a replica has no {@link Slices} and no spills. */
     void requireAtReplicas() {
-        String replica = isLogged ? context.admission().spillRefusal() : null;
+        String replica = isLogged ? replicaRefusal() : null;
         if (replica != null) {
             throw new BatchTooLargeException(context.settings().maxHeapBytes(), replica);
         }

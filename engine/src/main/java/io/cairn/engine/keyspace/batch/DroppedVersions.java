@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,9 +50,13 @@ final class DroppedVersions {
         return version;
     }
 
-    /** Whether the store is known to have no rows of a version, because it is the one that was allocated last. */
-    boolean isUnwritten(long version) {
-        return !allocated.isEmpty() && allocated.get(allocated.size() - 1) == version && !early.containsKey(version);
+    /** Whether the store is known to have no rows of a key's version, because it is the one that was allocated last. */
+    boolean isUnwritten(Family family, byte[] key) {
+        if (allocated.isEmpty() || (family != Family.ROWS && family != Family.SCORES) || key.length < Long.BYTES) {
+            return false;
+        }
+        Long last = allocated.get(allocated.size() - 1);
+        return last == ByteBuffer.wrap(key).getLong() && !early.containsKey(last);
     }
 
     /** Returns the number of versions allocated so far. */

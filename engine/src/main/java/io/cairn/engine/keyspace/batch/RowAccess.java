@@ -7,6 +7,7 @@ import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
@@ -14,7 +15,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -68,7 +68,7 @@ public final class RowAccess {
     public byte @Nullable [] get(Family family, byte[] key) {
         needs.countRow();
         byte[] own = rows.find(family, key);
-        byte[] row = own == null ? access.row(family, key, false) : own;
+        byte[] row = own == null && !trash.isUnwritten(family, key) ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
     }
 
@@ -194,7 +194,7 @@ public final class RowAccess {
         if (spilled != null) {
             return spilled == RowChanges.DELETED ? -1 : spilled.length;
         }
-        if (trash.isUnwritten(ByteBuffer.wrap(key).getLong())) {
+        if (trash.isUnwritten(family, key)) {
             return -1;
         }
         if (next == RowChanges.DELETED && !RowSizes.countsValue(family, key)) {
@@ -216,9 +216,7 @@ public final class RowAccess {
 
     /** Like {@link #cursor}, for a command that reads most of a collection of {@code count} elements. */
     public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count) {
-        if (trash.isUnwritten(RowRange.version(from, to))) {
-            return cursor(part.family(), from, to);
-        }
+
         RowStore store = access.keyspace().store();
         ReadOptions options = access.readOptions(mode.isQuiet());
         return merged(
@@ -228,7 +226,10 @@ public final class RowAccess {
                 (low, high, isLimited) -> store.wholeCursor(part, low, high == null ? to : high, count, options));
     }
 
-    private RowCursor merged(Family family, byte[] from, byte @Nullable [] to, GapCursor.Opener stored) {
+    private RowCursor merged(Family family, byte[] from, byte @Nullable [] to, GapCursor.Opener ofStore) {
+        GapCursor.Opener stored = trash.isUnwritten(family, from) && RowRange.version(from, to) >= 0
+                ? (low, high, isLimited) -> IndexedCursor.empty()
+                : ofStore;
         NewerRows own = switch (family) {
             case META -> metas.isEmpty() ? null : metas;
             case EXPIRES -> null;
@@ -292,7 +293,7 @@ public final class RowAccess {
         return rows.of(family).mayHave(from, to) || rows.isSpilled();
     }
 
-    /** Allocates a version for a new collection in rows. Versions are never reused within a keyspace. */
+    /** Allocates a version for a new collection, whose rows must be put through this batch. Versions are never reused. */
     public long newVersion() {
         endDryRun(); // the rows of a new collection need no reads
         return trash.allocated(access.keyspace().newVersion());

@@ -28,6 +28,11 @@ public final class Slices {
         return elements < batch.needs.maxHeapBytes() / ELEMENT_BYTES;
     }
 
+    /** Returns whether every replica can delete any number of elements in one command. */
+    public static boolean areAtReplicas(CommandBatch batch) {
+        return batch.spill.replicaRefusal() == null;
+    }
+
     /** Adds an element to the slice, of which this many bytes were read. */
     public void add(long elementBytes) {
         bytes += ELEMENT_BYTES + elementBytes;

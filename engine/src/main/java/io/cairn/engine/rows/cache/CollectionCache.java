@@ -3,6 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -74,7 +75,7 @@ public final class CollectionCache implements CommitListener {
      *
      * @param count approximate number of rows in the collection
      */
-    public @Nullable RowCursor cursor(
+    public @Nullable IndexedCursor cursor(
             CollectionPart part, byte[] from, byte[] to, long count, @Nullable Source source) {
         if (count > CollectionPage.MAX_ROWS) {
             return null;

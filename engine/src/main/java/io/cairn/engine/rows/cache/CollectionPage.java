@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
  * All rows of a collection in a slotted page, which is searched and changed in place. It is never stored.
  *
  * <pre>
- *   page := count(2) top(2) slot{count} free row*     top: where the rows begin
+ *   page := count(2) top(2) gap(2) slot{count} free row*
+ *                                                     top: where the rows begin; gap: the last removed row, or 0
  *   slot := head(2) start(2)                          in key order; head: the first two bytes of the name
  *   row  := name length(2) value length(2) name value name: the key without its version
  * </pre>
  *
- * <p>A deleted or replaced row leaves a gap until the page is {@linkplain #rebuiltWith rebuilt}.
+ * <p>A deleted or replaced row leaves a gap until the page is {@linkplain #rebuiltWith rebuilt}. The next new row takes that
+ * gap if it fits, as the row of a member does whose score has changed.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -32,7 +34,8 @@ final class CollectionPage {
 
     private static final int VERSION_BYTES = Long.BYTES;
     private static final int TOP_AT = 2;
-    private static final int HEADER_BYTES = 4;
+    private static final int GAP_AT = 4;
+    private static final int HEADER_BYTES = 6;
     private static final int SLOT_BYTES = 4;
     private static final int LENGTHS_BYTES = 4;
 
@@ -98,7 +101,7 @@ final class CollectionPage {
     }
 
     /** Opens a cursor over a range that begins within the collection. The page must not change meanwhile. */
-    RowCursor cursor(byte[] from, byte[] to) {
+    IndexedCursor cursor(byte[] from, byte[] to) {
         int first = ceiling(from);
         int end = RangeCache.version(to) == RangeCache.version(from) ? ceiling(to) : count();
         return new IndexedCursor(Math.max(0, end - first), i -> key(from, first + i), i -> value(first + i));
@@ -190,6 +193,9 @@ final class CollectionPage {
         } else if (row >= 0 && value.length <= valueBytes(start(row))) {
             page.putChar(start(row) + Character.BYTES, (char) value.length);
             page.put(start(row) + LENGTHS_BYTES + nameBytes, value);
+        } else if (row < 0 && fitsGap(nameBytes + (long) value.length)) {
+            write(addSlot(~row, head(key), page.getChar(GAP_AT)), key, value);
+            page.putChar(GAP_AT, (char) 0);
         } else if (value.length <= page.getChar(TOP_AT) - slot(count() + 1) - LENGTHS_BYTES - nameBytes) {
             remove(row);
             insert(row < 0 ? ~row : row, key, value);
@@ -197,6 +203,11 @@ final class CollectionPage {
             return false;
         }
         return true;
+    }
+
+    private boolean fitsGap(long dataBytes) {
+        int gap = page.getChar(GAP_AT);
+        return gap != 0 && dataBytes <= nameBytes(gap) + valueBytes(gap) && slot(count() + 1) <= page.getChar(TOP_AT);
     }
 
     /**
@@ -230,27 +241,36 @@ final class CollectionPage {
     /** Removes the slot that {@link #search} has found, if any. */
     private void remove(int row) {
         if (row >= 0) {
+            page.putChar(GAP_AT, (char) start(row));
             page.put(slot(row), page, slot(row + 1), slot(count()) - slot(row + 1));
             page.putChar(0, (char) (count() - 1));
         }
     }
 
     private void insert(int row, byte[] key, byte[] value) {
+        write(allocate(row, head(key), LENGTHS_BYTES + key.length - VERSION_BYTES + value.length), key, value);
+    }
+
+    private void write(int start, byte[] key, byte[] value) {
         int nameBytes = key.length - VERSION_BYTES;
-        int start = allocate(row, head(key), LENGTHS_BYTES + nameBytes + value.length);
         page.putChar(start, (char) nameBytes).putChar(start + Character.BYTES, (char) value.length);
         page.put(start + LENGTHS_BYTES, key, VERSION_BYTES, nameBytes).put(start + LENGTHS_BYTES + nameBytes, value);
     }
 
     /** Adds a slot at an index, and returns the start of the space for its row. */
     private int allocate(int row, char head, int bytes) {
-        int count = count();
         int start = page.getChar(TOP_AT) - bytes;
+        page.putChar(TOP_AT, (char) start);
+        return addSlot(row, head, start);
+    }
+
+    private int addSlot(int row, char head, int start) {
+        int count = count();
         if (row < count) {
             page.put(slot(row + 1), page, slot(row), slot(count) - slot(row));
         }
         page.putChar(slot(row), head).putChar(slot(row) + Character.BYTES, (char) start);
-        page.putChar(0, (char) (count + 1)).putChar(TOP_AT, (char) start);
+        page.putChar(0, (char) (count + 1));
         return start;
     }
 }

@@ -29,6 +29,9 @@ public final class RangeCursor implements RowCursor {
 
         /** A read-ahead hint; see {@link RowView#reading}. */
         void reading(byte[] key, byte[] last, boolean missed);
+
+        /** Reports that only the last few rows of the range were not cached, as when a collection grows at its end. */
+        default void hasGrown() {}
     }
 
     private final RangeCache cache;
@@ -274,6 +277,9 @@ public final class RangeCursor implements RowCursor {
             }
         }
         read.reverse();
+        if (Arrays.equals(key, to) && Arrays.equals(start, limit) && !Arrays.equals(limit, from)) {
+            source.hasGrown();
+        }
         return addToCache(read.block(), start, key);
     }
 

@@ -40,7 +40,7 @@ final class ListRows {
     private static final int HEAD = 8;
     private static final int COUNT = 16;
     private static final int PAYLOAD = 24;
-    private static final int BLOCKS_OF_SHORT_SEARCH = 32;
+    private static final int BLOCKS_OF_SHORT_SEARCH = 8;
     private static final VarHandle LONG = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
     private final CommandBatch batch;
@@ -96,11 +96,11 @@ final class ListRows {
 
     /** Returns the key of an item stored in its own row, which sorts directly after its block. */
     static byte[] outsideKey(long version, long position) {
-        return ByteBuffer.allocate(ListBlocks.KEY_BYTES + 1)
-                .putLong(version)
-                .putLong(ListBlock.number(position) ^ Long.MIN_VALUE)
-                .put((byte) ListBlock.slot(position))
-                .array();
+        byte[] key = new byte[ListBlocks.KEY_BYTES + 1];
+        LONG.set(key, 0, version);
+        LONG.set(key, Long.BYTES, ListBlock.number(position) ^ Long.MIN_VALUE);
+        key[ListBlocks.KEY_BYTES] = (byte) ListBlock.slot(position);
+        return key;
     }
 
     byte[] row() {

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.LongMemberKey;
@@ -23,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class SortedSetEdit {
+    /** A removal copies what remains if it deletes at least this many members, and this many for each one that it copies. */
+    private static final int MIN_ABANDONED = 4096; // the old version costs range tombstones
+
+    private static final int ABANDONED_PER_COPY = 4;
+
     /** The decoded state of a set in rows, which the commands of a batch share until it commits or rolls back. */
     private static final class Cache {
         private @Nullable SortedSetFront front;
@@ -187,6 +193,45 @@ public final class SortedSetEdit {
             cache().front = null;
         }
         members.forEach(this::take);
+    }
+
+    /**
+     * Removes {@code removed} consecutive members from a set that this edit has not yet changed, if few others remain, and
+     * otherwise only returns false. It copies those to a new version, and leaves the old one to the collector.
+     */
+    public boolean removeByCopy(Scored lowest, long removed) {
+        if (row == null
+                || packed != null
+                || removed < Math.max(MIN_ABANDONED, ABANDONED_PER_COPY * (count - removed))
+                || !Slices.areAtReplicas(batch)) {
+            return false;
+        }
+        long first = SortedSets.rank(batch, row, lowest.member());
+        List<Scored> kept = new ArrayList<>();
+        Slices slice = new Slices(batch);
+        collect(row, 0, first, slice, kept);
+        collect(row, first + removed, count, slice, kept);
+        if (slice.isFull()) {
+            return false;
+        }
+        moveToRows(new PackedScores());
+        counted = false;
+        changed = true;
+        count = kept.size();
+        kept.forEach(each -> putRows(each.member(), each.score(), true));
+        return true;
+    }
+
+    /** Adds the members with a rank in {@code [from, to)} to a list, until the slice is full. */
+    private void collect(byte[] stored, long from, long to, Slices slice, List<Scored> into) {
+        try (ScoredCursor members =
+                from == to ? ScoredCursor.empty() : SortedSets.byRank(batch, stored, from, to - 1, false)) {
+            while (!slice.isFull() && members.next()) {
+                Scored member = members.current();
+                into.add(member);
+                slice.add(member.end() - member.start());
+            }
+        }
     }
 
     /**

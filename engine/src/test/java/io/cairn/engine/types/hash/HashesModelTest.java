@@ -227,7 +227,7 @@ public class HashesModelTest extends CollectionModelTest<HashesModelTest.Model> 
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = HashType.INSTANCE.loader(
-                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench::newLoadedVersion);
         boolean large = drained.count > limits.hashMaxListpackEntries();
         for (int i = 0; i < drained.count; i++) {
             loader.pair(drained.elements.get(i), drained.values.get(i));

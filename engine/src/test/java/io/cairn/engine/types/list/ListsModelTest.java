@@ -193,7 +193,7 @@ public class ListsModelTest extends CollectionModelTest<List<String>> {
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = ListType.INSTANCE.loader(
-                drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench.batch.rows()::newVersion);
+                drained.count, drained.expireAtMillis, LIMITS, rowBatch, bench::newLoadedVersion);
         drained.elements.forEach(loader::element);
         byte[] loaded = loader.row();
         bench.store.write(rowBatch);

@@ -271,7 +271,7 @@ public class SetsModelTest extends CollectionModelTest<SetsModelTest.Model> {
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = SetType.INSTANCE.loader(
-                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench::newLoadedVersion);
         Model model = new Model(limits);
         for (byte[] element : drained.elements) {
             loader.element(element);

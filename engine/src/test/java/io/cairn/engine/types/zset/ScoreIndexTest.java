@@ -276,7 +276,7 @@ public class ScoreIndexTest {
         }
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = SortedSetType.INSTANCE.loader(
-                order.size(), MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
+                order.size(), MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench::newLoadedVersion);
         order.forEach(member -> loader.scored(bytes(member), score(member)));
         byte[] row = loader.row();
         bench.store.write(rowBatch);

@@ -179,7 +179,7 @@ class ScoreLabelsTest {
                 DataTypes.drain(0, KEY, read(bench), bench.store, drained);
                 RowBatch rowBatch = bench.store.newBatch();
                 CollectionLoader loader = SortedSetType.INSTANCE.loader(
-                        drained.count, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench.batch.rows()::newVersion);
+                        drained.count, MetaRow.NO_EXPIRY, Limits.DEFAULT, rowBatch, bench::newLoadedVersion);
                 for (int i = 0; i < drained.count; i++) {
                     loader.scored(drained.elements.get((int) (reverse ? drained.count - 1 - i : i)), 3);
                 }

@@ -113,8 +113,8 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
         try (Workbench bench = new Workbench(openStore(), limits)) {
             for (List<String> members : List.of(small, List.of("a", longest, "b"), List.of("a", "b", longest))) {
                 RowBatch rowBatch = bench.store.newBatch();
-                CollectionLoader loader = SortedSetType.INSTANCE.loader(
-                        3, MetaRow.NO_EXPIRY, limits, rowBatch, bench.batch.rows()::newVersion);
+                CollectionLoader loader =
+                        SortedSetType.INSTANCE.loader(3, MetaRow.NO_EXPIRY, limits, rowBatch, bench::newLoadedVersion);
                 members.forEach(member -> loader.scored(bytes(member), -0.0));
                 byte[] row = loader.row();
                 bench.store.write(rowBatch);
@@ -369,7 +369,7 @@ public class SortedSetsModelTest extends CollectionModelTest<SortedSetsModelTest
 
         RowBatch rowBatch = bench.store.newBatch();
         CollectionLoader loader = SortedSetType.INSTANCE.loader(
-                drained.count, drained.expireAtMillis, limits, rowBatch, bench.batch.rows()::newVersion);
+                drained.count, drained.expireAtMillis, limits, rowBatch, bench::newLoadedVersion);
         List<Integer> order = new ArrayList<>();
         for (int i = 0; i < drained.count; i++) {
             order.add(i);

@@ -18,8 +18,11 @@ import io.cairn.server.differential.Node;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -85,6 +88,75 @@ class WholeCollectionsTest extends CommandScript {
         call("GET key");
         assertEquals(List.of(100L), call("HTTL hash FIELDS 1 f7"));
         assertEquals(blocks, blocksRead());
+    }
+
+    @Test
+    void longValuesOfACachedHashAreReadFromTheRowCache() {
+        add("HSET key f# #" + "x".repeat(3000), 0, 20);
+        call("HGETALL key");
+        add("HDEL key f#", 0, 2);
+        add("HSET key f# #" + "y".repeat(3000), 18, 22);
+        long blocks = blocksRead();
+
+        Object all = call("HGETALL key");
+
+        assertEquals(blocks, blocksRead());
+        call("COPY key copy");
+        assertEquals(call("HGETALL copy"), all);
+    }
+
+    @Test
+    void theTopOfAGrowingSortedSetStaysCached() {
+        add("ZADD key # m#", 0, 1000);
+        long misses = 0;
+        for (int i = 1000; i < 1010; i++) {
+            misses = store.stats().get("range_cache_misses");
+            add("ZADD key # m#", i, i + 1);
+            assertEquals(List.of("$m" + i, "$m" + (i - 1)), call("ZREVRANGE key 0 1"));
+        }
+        assertEquals(misses, store.stats().get("range_cache_misses"));
+    }
+
+    @Test
+    void aNewCollectionIsNotLookedUpInTheStore() {
+        Map<String, Long> before = store.stats();
+
+        call("ZADD key " + IntStream.range(0, 600).mapToObj(i -> i + " m" + i).collect(Collectors.joining(" ")));
+
+        for (String name : List.of("element_cache_misses", "range_cache_misses")) {
+            assertEquals(before.get(name), store.stats().get(name), name);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"SCORE, 0, 4999", "SCORE, 300, 4599", "RANK, 0, 4997", "RANK, 900, 4999"})
+    void aRemovalOfMostMembersWritesOnlyTheOthers(String by, int first, int last) {
+        add("ZADD key # m#", 0, 5000);
+        call("EXPIRE key 100");
+        call("COPY key copy");
+        add("ZREM copy m#", first, last + 1);
+
+        assertEquals(last - first + 1L, call("ZREMRANGEBY" + by + " key " + first + " " + last));
+        node.commit();
+
+        assertTrue(store.stats().get("pending_rows") < 2000);
+        for (String read :
+                List.of("ZRANGE # 0 -1 WITHSCORES", "ZRANK # m4999", "ZCOUNT # 7 4800", "TTL #", "OBJECT ENCODING #")) {
+            assertEquals(call(read.replace("#", "copy")), call(read.replace("#", "key")), read);
+        }
+    }
+
+    @Test
+    void changesOfScoresDoNotEnlargeACachedSortedSet() {
+        add("ZADD key # #" + "x".repeat(100), 0, 100);
+        call("ZRANGE key 0 -1");
+        long bytes = store.stats().get("collection_cache_live_bytes");
+
+        add("ZINCRBY key 1000 #" + "x".repeat(100), 0, 50);
+
+        assertEquals(bytes, store.stats().get("collection_cache_live_bytes"));
+        call("COPY key copy");
+        assertEquals(call("ZRANGE copy 0 -1 WITHSCORES"), call("ZRANGE key 0 -1 WITHSCORES"));
     }
 
     private long blocksRead() {

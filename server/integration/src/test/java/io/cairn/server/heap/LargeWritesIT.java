@@ -31,9 +31,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A write that spills is atomic, blocks only its keys, and never reaches a replica that cannot apply it. */
 class LargeWritesIT {
-    private static final int MEMBERS = 30_000;
-    private static final Object[] REMOVAL = {"ZREMRANGEBYSCORE", "z", 10, "(" + (MEMBERS - 10)};
-    private static final String REMOVED = Integer.toString(MEMBERS - 20);
+    private static final int MEMBERS = 38_000;
+    private static final int KEPT = 8020; // too many to be copied instead
+    private static final Object[] REMOVAL = {"ZREMRANGEBYSCORE", "z", 10, "(" + (MEMBERS - KEPT + 10)};
+    private static final String REMOVED = Integer.toString(MEMBERS - KEPT);
     private static final String SMALL_HEAP = "-Xmx44m";
 
     @RegisterExtension
@@ -92,8 +93,8 @@ class LargeWritesIT {
             }
             assertEquals(REMOVED, Endpoint.format(writer.receive()));
             Await.awaitInSync(primary::info, replica::info);
-            assertMembers(20, replica);
-            assertMembers(20, primary);
+            assertMembers(KEPT, replica);
+            assertMembers(KEPT, primary);
         }
     }
 
@@ -109,7 +110,8 @@ class LargeWritesIT {
             assertEquals(CrashingServer.HALTED, node.awaitExit());
         }
         assertMembers(
-                20, node.program(CrashingServer.PROGRAM.withOptions(SMALL_HEAP)).start());
+                KEPT,
+                node.program(CrashingServer.PROGRAM.withOptions(SMALL_HEAP)).start());
     }
 
     @Test
@@ -126,24 +128,25 @@ class LargeWritesIT {
         }
         node.disk().failFiles(FaultyDisk.Call.WRITE, "/store/0", FaultyDisk.ENOSPC);
         assertEquals(REMOVED, node.reply(REMOVAL));
-        assertMembers(20, node);
+        assertMembers(KEPT, node);
         node.disk().healFiles();
         node.awaitReply("OK", "SAVE");
-        assertMembers(20, node);
+        assertMembers(KEPT, node);
         node.kill();
-        assertMembers(20, node.start());
+        assertMembers(KEPT, node.start());
     }
 
     @Test
     void aScriptThatIsAbortedOrRetriedLeavesNoTrace() throws Exception {
         Node node = filled(limited());
-        String removal = "redis.call('SET', 'a', 1) local n = redis.call('ZREMRANGEBYRANK', 'z', 10, -11) ";
+        String removal =
+                "redis.call('SET', 'a', 1) local n = redis.call('ZREMRANGEBYRANK', 'z', 10, " + (9 - KEPT) + ") ";
         String reply = node.reply("EVAL", removal + "for i = 1, 1e6 do redis.call('SET', i, i) end", 0);
         assertTrue(reply.contains("write batch too large"), reply);
         assertEquals("1", node.reply("DBSIZE"));
         assertMembers(MEMBERS, node);
         assertEquals(REMOVED, node.reply("EVAL", removal + "redis.call('SWAPDB', 1, 2) return n", 0));
-        assertMembers(20, node);
+        assertMembers(KEPT, node);
     }
 
     @Test
@@ -226,8 +229,10 @@ class LargeWritesIT {
             Await.awaitText(
                     named.address(),
                     () -> String.valueOf(primary.server().context().admission().spillRefusal()));
-            String reply = primary.reply(REMOVAL);
-            assertTrue(reply.contains("write batch too large") && reply.contains(named.address()), reply);
+            for (Object[] removal : List.of(REMOVAL, new Object[] {"ZREMRANGEBYRANK", "z", 1, -1})) {
+                String reply = primary.reply(removal);
+                assertTrue(reply.contains("write batch too large") && reply.contains(named.address()), reply);
+            }
             assertMembers(MEMBERS, primary);
         }
         Await.awaitInSync(primary::info, earlier::info);
@@ -236,6 +241,6 @@ class LargeWritesIT {
         earlier.start("--replicaof", "127.0.0.1", Integer.toString(toPrimary.port()));
         primary.awaitInfo("psync_unsupported_type:1");
         Await.awaitInSync(primary::info, earlier::info);
-        assertMembers(20, earlier);
+        assertMembers(KEPT, earlier);
     }
 }

@@ -25,6 +25,11 @@ interface Range {
         return true;
     }
 
+    /** Returns the number of members in a range that is certain and ascending, and 0 for any other. */
+    default long ascendingCount(CommandBatch batch, byte[] row) {
+        return 0;
+    }
+
     /** Returns the range of the other members, after some but not all have been removed from a set of this size. */
     default Range rest(long size) {
         return this;
@@ -59,6 +64,12 @@ interface Range {
             return new ByRank(from(size), to(size) - size, reverse);
         }
 
+        @Override
+        public long ascendingCount(CommandBatch batch, byte[] row) {
+            long size = SortedSets.size(row);
+            return reverse ? 0 : Math.max(0, to(size) - from(size) + 1);
+        }
+
         private long from(long size) {
             return Math.max(0, first < 0 ? first + size : first);
         }
@@ -70,8 +81,24 @@ interface Range {
 
     /** A range of scores, in ascending or descending order. */
     static Range scores(Call call, int minIndex, int maxIndex, boolean reverse) {
-        ScoreRange range = scoreRange(call, minIndex, maxIndex);
-        return (batch, row, offset) -> SortedSets.byScore(batch, row, range, reverse, offset);
+        return new ByScore(scoreRange(call, minIndex, maxIndex), reverse);
+    }
+
+    /**
+     * A range of scores.
+     *
+     * <p><i>Immutable.</i>
+     */
+    record ByScore(ScoreRange range, boolean reverse) implements Range {
+        @Override
+        public ScoredCursor open(CommandBatch batch, byte[] row, long offset) {
+            return SortedSets.byScore(batch, row, range, reverse, offset);
+        }
+
+        @Override
+        public long ascendingCount(CommandBatch batch, byte[] row) {
+            return reverse ? 0 : SortedSets.count(batch, row, range);
+        }
     }
 
     /** Parses the bounds of a score range. */

@@ -75,6 +75,10 @@ final class RangeRemovals {
                     Scored member = cursor.current();
                     members.add(member);
                     if (members.size() == LONG_RANGE_MEMBERS) {
+                        long abandoned = removed == 0 ? removeByCopy(call, key, row, range, members.get(0)) : 0;
+                        if (abandoned > 0) {
+                            return abandoned;
+                        }
                         batch.needs().expectRows(2 * SortedSets.size(row));
                     }
                     slices.add(member.member().length);
@@ -97,5 +101,16 @@ final class RangeRemovals {
             range = range.rest(SortedSets.size(row));
             slices.next();
         }
+    }
+
+    /** Removes a range that covers nearly all of a large set, and returns its length. Otherwise it only returns 0. */
+    private static long removeByCopy(Call call, byte[] key, byte[] row, Range range, Scored lowest) {
+        long count = range.ascendingCount(call.batch(), row);
+        SortedSetEdit edit = new SortedSetEdit(call.batch(), call.db(), key, row);
+        if (!edit.removeByCopy(lowest, count)) {
+            return 0;
+        }
+        edit.finish();
+        return count;
     }
 }
