@@ -7,7 +7,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.locks.Lock;
 
 /**
  * Manages the <em>early</em> versions, whose rows are written before the commit that makes them reachable. Until then
@@ -21,9 +20,9 @@ public final class EarlyVersions {
     private final Versions versions;
     private final StateRows stateRows;
     private final WriteStatus status;
-    private final Lock commitLock;
+    private final CommitLock commitLock;
 
-    EarlyVersions(RowStore store, Versions versions, StateRows stateRows, WriteStatus status, Lock commitLock) {
+    EarlyVersions(RowStore store, Versions versions, StateRows stateRows, WriteStatus status, CommitLock commitLock) {
         this.store = store;
         this.versions = versions;
         this.stateRows = stateRows;

@@ -14,7 +14,6 @@ import io.cairn.wal.NoWal;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -32,8 +31,9 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The batch serializes its rows into a write batch, without a lock.
- *   <li>Under the commit lock, one record is appended to the WAL, the applied state advances, the rows and the state
- *       are written atomically, and watchers are notified.
+ *   <li>In the first stage of the {@link CommitLock}, one record is appended to the WAL.
+ *   <li>With both stages, the applied offset advances.
+ *   <li>In the second stage, the rows and the state are written atomically, and watchers are notified.
  *   <li>After the commit lock is released, the row cache is updated. The batch still holds its stripes, which exclude
  *       other writers of its keys, and readers of those keys have waited since before the first row was written.
  *   <li>The batch releases its stripes, and the caller replies. Under {@code appendfsync always} the server's
@@ -62,7 +62,7 @@ public final class Keyspace implements AutoCloseable {
     private final AppliedState state;
     private final Versions versions;
     private final AtomicReference<@Nullable LiveSize> liveSize; // shared by the keyspaces that have the same rows
-    private final ReentrantLock commitLock;
+    private final CommitLock commitLock;
     private final WriteStatus status;
     private final WalAppender appender;
     private final StateRows stateRows;
@@ -77,7 +77,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
-        this(store, wal, state, new Versions(state.versions()), new AtomicReference<>(), new ReentrantLock());
+        this(store, wal, state, new Versions(state.versions()), new AtomicReference<>(), new CommitLock());
         state.storedIn(store);
         earlyVersions.markUnknown();
     }
@@ -88,7 +88,7 @@ public final class Keyspace implements AutoCloseable {
             AppliedState state,
             Versions versions,
             AtomicReference<@Nullable LiveSize> liveSize,
-            ReentrantLock commitLock) {
+            CommitLock commitLock) {
         this.liveSize = liveSize;
         this.store = store;
         this.disk = store instanceof DiskStore onDisk ? onDisk : null;
@@ -404,12 +404,18 @@ public final class Keyspace implements AutoCloseable {
             if (disk != null) {
                 disk.prefetch(commit.rows());
             }
-            commitLock.lock();
+            commitLock.wal.lock();
             try {
-                log(commit);
+                long end = log(commit);
+                afterAppend(commit, logged -> commitLock.rows.lock());
+                advance(commit, end);
+            } finally {
+                commitLock.wal.unlock();
+            }
+            try {
                 afterAppend(commit, this::write);
             } finally {
-                commitLock.unlock();
+                commitLock.rows.unlock();
             }
             afterAppend(commit, Keyspace::beforeCacheUpdate);
         } finally {
@@ -446,13 +452,15 @@ public final class Keyspace implements AutoCloseable {
         });
     }
 
-    /** Appends a commit to the WAL, or refuses it without any effect. */
-    private void log(Commit commit) {
+    /** Appends a commit to the WAL and returns the offset after it, or refuses it without any effect. */
+    private long log(Commit commit) {
         status.requireWritable();
         commit.steps().at(Step.BEFORE_APPEND);
         try {
             store.requireSpace();
-            append(commit);
+            long end = append(commit);
+            status.accepted();
+            return end;
         } catch (StorageException e) {
             status.refused(e);
             if (commit.isPrimary()) {
@@ -460,7 +468,6 @@ public final class Keyspace implements AutoCloseable {
             }
             throw e;
         }
-        status.accepted();
     }
 
     /** Runs a step of a commit that the WAL has. If it fails, the rows may lack changes, so nothing more is written. */
@@ -504,17 +511,20 @@ public final class Keyspace implements AutoCloseable {
         }
     }
 
-    private void append(Commit commit) {
+    private long append(Commit commit) {
         AppliedBound bound = appliedBound;
         if (bound != null) {
             bound.before(commit);
         }
-        long replayedTo = commit.replayedTo();
-        if (replayedTo >= 0) {
+        return commit.replayedTo() >= 0 ? commit.replayedTo() : appender.append(commit);
+    }
+
+    private void advance(Commit commit, long end) {
+        if (commit.replayedTo() >= 0) {
             replayingFrom = state.offset();
-            state.advance(replayedTo, commit.log().db());
-        } else {
-            appender.append(commit);
+            state.advance(end, commit.log().db());
+        } else if (commit.log().size() > 0) {
+            state.advance(end, appender.dbAfter(commit));
         }
     }
 

@@ -6,7 +6,6 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
-import java.util.concurrent.locks.Lock;
 
 /**
  * Changes the replication IDs of a keyspace, which its WAL and its rows both store. The WAL gets a change first, and the
@@ -20,7 +19,7 @@ public final class ReplicationIds {
     private final AppliedState state;
     private final StateRows stateRows;
     private final WriteStatus status;
-    private final Lock commitLock;
+    private final CommitLock commitLock;
     private long changes; // since the start; this and the next are guarded by commitLock
     private long durableChanges; // how many of them the rows have persisted
 
@@ -30,7 +29,7 @@ public final class ReplicationIds {
             AppliedState state,
             StateRows stateRows,
             WriteStatus status,
-            Lock commitLock) {
+            CommitLock commitLock) {
         this.store = store;
         this.wal = wal;
         this.state = state;

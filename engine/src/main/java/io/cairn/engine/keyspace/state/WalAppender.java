@@ -74,16 +74,16 @@ public final class WalAppender {
         failedAt = wal.end();
     }
 
-    /** Appends the commands of a commit, if it has any, and advances the applied offset. */
-    void append(Commit commit) {
+    /** Appends the commands of a commit, if it has any, and returns the offset after them. */
+    long append(Commit commit) {
         if (commit.log().size() == 0) {
-            return;
+            return state.offset();
         }
         if (!commit.isPrimary()) { // a replica's WAL holds only its primary's stream
             throw new StorageException("READONLY You can't write against a read only replica.");
         }
         int firstDb = commit.log().firstDb();
-        int dbAfter = commit.log().db() < 0 ? state.streamDb() : commit.log().db();
+        long end = state.offset();
         ByteBuffer prefix = firstDb < 0 || (firstDb == state.streamDb() && !selects)
                 ? NOTHING
                 : ByteBuffer.wrap(RequestEncoder.encode("SELECT", Integer.toString(firstDb)));
@@ -95,14 +95,20 @@ public final class WalAppender {
             }
             dialects.lead(state.offset());
             types.begin(commit.log().newestType());
-            state.advance(wal.append(prefix, commit.log().parts(), dbAfter, commit.nowMillis()), dbAfter);
+            end = wal.append(prefix, commit.log().parts(), dbAfter(commit), commit.nowMillis());
             selects &= firstDb < 0;
+            return end;
         } catch (IOException e) {
             throw refusal(e);
         } finally {
-            types.end(commit.log().newestType(), state.offset());
+            types.end(commit.log().newestType(), end);
             appendLock.unlock();
         }
+    }
+
+    /** Returns the database that the stream has selected after a commit that follows the applied offset. */
+    int dbAfter(Commit commit) {
+        return commit.log().db() < 0 ? state.streamDb() : commit.log().db();
     }
 
     private static StorageException refusal(IOException e) {
