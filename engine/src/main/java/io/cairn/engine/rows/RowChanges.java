@@ -153,16 +153,9 @@ public final class RowChanges {
         }
     }
 
-    /** The hashes of the deleted keys. */
-    public int[] hashesOfDeleted() {
-        int[] deleted = new int[size];
-        int count = 0;
-        for (int i = 0; i < size; i++) {
-            if (rows[i] == DELETED) {
-                deleted[count++] = hashes[i];
-            }
-        }
-        return Arrays.copyOf(deleted, count);
+    /** The hashes of all keys, in an array that can be longer than this list and must not be changed. */
+    public int[] hashes() {
+        return hashes;
     }
 
     /** Returns an empty list: this one after clearing it, or a new one if this one has grown too large to keep. */
