@@ -74,6 +74,13 @@ public final class LocksCommand implements Callable<Integer> {
             description = "Keep the profiles in this directory, as JFR files.")
     private @Nullable Path recordings;
 
+    @Option(
+            names = "--cpus",
+            defaultValue = "16",
+            description =
+                    "Divide flushes among as many threads as this number of CPUs would. Default: ${DEFAULT-VALUE}")
+    private int cpus;
+
     @Mixin
     private TestbedOptions options = new TestbedOptions();
 
@@ -110,7 +117,7 @@ public final class LocksCommand implements Callable<Integer> {
             String java = System.getenv().getOrDefault("CAIRN_JAVA_OPTS", "") + " -Dcairn.idle.polls=0 ";
             node.server()
                     .environment("CAIRN_JAVA_OPTS", java + profiler.javaOptions())
-                    .start();
+                    .start("--rocksdb-background-jobs", Integer.toString(cpus));
             node.awaitKeyFilter();
             if (part == Part.CACHED) {
                 node.complete(

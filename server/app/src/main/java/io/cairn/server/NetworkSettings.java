@@ -12,7 +12,8 @@ import java.io.IOException;
  * <p><i>Immutable.</i>
  */
 record NetworkSettings(Configuration configuration) {
-    private static final int MAX_DEFAULT_LOOPS = 4;
+    private static final int FEW_CPUS = 4;
+    private static final int MAX_DEFAULT_LOOPS = 16;
     private static final int MAX_LOOPS = 64;
 
     /** The I/O multiplexing API. */
@@ -28,12 +29,15 @@ record NetworkSettings(Configuration configuration) {
         return transport;
     }
 
-    /** The number of event loops. */
-    int loops() {
+    /**
+     * The number of event loops. Half of many CPUs are left to disk reads, flushes and compactions. More loops would
+     * also divide the clients into smaller batches, each of which needs a commit.
+     */
+    int loops(int cpus) {
         int configured = (int) configuration.number(Directives.IO_THREADS);
         return configured > 0
                 ? Math.min(configured, MAX_LOOPS)
-                : Math.min(MAX_DEFAULT_LOOPS, Runtime.getRuntime().availableProcessors());
+                : Math.max(Math.min(FEW_CPUS, cpus), Math.min(MAX_DEFAULT_LOOPS, cpus / 2));
     }
 
     /** The socket options. */

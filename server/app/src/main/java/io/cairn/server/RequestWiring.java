@@ -5,6 +5,7 @@ import io.cairn.server.cluster.client.ClusterCommands;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.EngineSettings;
 import io.cairn.server.execution.Admission;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.info.Info;
@@ -87,7 +88,7 @@ final class RequestWiring {
         network = new Network(
                 loopServices,
                 networkSettings.transport(),
-                networkSettings.loops(),
+                networkSettings.loops(new EngineSettings(configuration).budget().cpus()),
                 networkSettings.options(),
                 clients.tls);
         durability.attach(network);

@@ -11,7 +11,7 @@ import java.lang.management.ManagementFactory;
  * <pre>
  *   the JVM itself   128 MiB
  *   of the rest      heap 30%
- *   of the rest      write buffer an eighth, up to 160 MiB; the remainder is the {@link MemoryPool}
+ *   of the rest      write buffer an eighth, up to 20 MiB per CPU (160 to 640); the remainder is the {@link MemoryPool}
  * </pre>
  *
  * <p>The heap size is fixed at process start, where the launcher takes it from {@link #heapLimit}. If it was sized
@@ -24,8 +24,9 @@ import java.lang.management.ManagementFactory;
  * @param heapBytes the Java heap
  * @param writeBufferBytes the off-heap memtables
  * @param poolBytes the block cache, the row cache, network buffers and bulk loads
+ * @param cpus the {@linkplain #usableCpus CPUs} for which the numbers of threads are chosen
  */
-public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, long poolBytes) {
+public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, long poolBytes, int cpus) {
     /** The least memory that a machine or container must have. */
     public static final long MIN_BYTES = 256 << 20;
 
@@ -34,8 +35,18 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long MIN_BESIDE_HEAP_BYTES = 48 * MIB;
     private static final long EMBEDDED_BYTES = 64 * MIB;
     private static final long MIN_POOL_BYTES = 16 * MIB;
-    private static final long MAX_WRITE_BUFFER_BYTES = 160 * MIB;
+    private static final long WRITE_BUFFER_BYTES_PER_CPU = 20 * MIB;
     private static final int HEAP_PERCENT = 30;
+
+    /** The write buffer is sized for this range of CPUs. A larger one would prolong the recovery after a crash. */
+    private static final int MIN_WRITING_CPUS = 8;
+
+    private static final int MAX_WRITING_CPUS = 32;
+
+    /** The threads for this many CPUs fit into any budget. */
+    private static final int ALWAYS_USABLE_CPUS = 4;
+
+    private static final long BYTES_PER_CPU = 128 * MIB;
 
     /** What a container keeps at least for the page cache, and for bursts before the row cache has yielded. */
     private static final long MIN_SPARE_BYTES = 96 * MIB;
@@ -50,7 +61,11 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
      * @throws IllegalArgumentException if the budget exceeds the available memory or leaves too little beside the heap
      */
     public static MemoryBudget of(long configured) {
-        MemoryBudget budget = of(configured, MachineMemory.read(), HeapLimit.heapBytes());
+        MemoryBudget budget = of(
+                configured,
+                MachineMemory.read(),
+                HeapLimit.heapBytes(),
+                Runtime.getRuntime().availableProcessors());
         return budget.withPoolOfAtMost(budget.poolBytes - HeapLimit.HEADROOM_BYTES);
     }
 
@@ -68,12 +83,20 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
             throw new IllegalArgumentException("memory-budget is " + (bytes >> 20)
                     + " MB, but an embedded server needs at least " + (MIN_BESIDE_HEAP_BYTES >> 20) + " MB");
         }
-        return divide(bytes, HeapLimit.heapBytes(), bytes);
+        return divide(bytes, HeapLimit.heapBytes(), bytes, Runtime.getRuntime().availableProcessors());
     }
 
     /** The default budget for an amount of available memory. In a container, the pool gets part of the rest too. */
     public static long defaultBytes(long availableBytes) {
         return availableBytes / 4 * 3;
+    }
+
+    /**
+     * The number of CPUs whose threads a budget can afford. A small container without a CPU limit sees all CPUs of its
+     * host, and each event loop, compaction and JIT compiler thread has buffers of its own.
+     */
+    public static int usableCpus(long budgetBytes, int availableCpus) {
+        return (int) Math.min(availableCpus, Math.max(ALWAYS_USABLE_CPUS, budgetBytes / BYTES_PER_CPU));
     }
 
     /**
@@ -103,7 +126,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         }
     }
 
-    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes) {
+    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes, int cpus) {
         requireAvailable(configured, machine);
         long minBytes = PROCESS_BYTES + heapBytes + MIN_BESIDE_HEAP_BYTES;
         if (configured != 0 && configured < minBytes) {
@@ -113,12 +136,14 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
                     + " which fits the heap to it");
         }
         long bytes = configured == 0 ? defaultBytes(machine, heapBytes) : configured;
-        return divide(bytes, heapBytes, Math.max(MIN_BESIDE_HEAP_BYTES, bytes - PROCESS_BYTES - heapBytes));
+        return divide(bytes, heapBytes, Math.max(MIN_BESIDE_HEAP_BYTES, bytes - PROCESS_BYTES - heapBytes), cpus);
     }
 
-    private static MemoryBudget divide(long bytes, long heapBytes, long besideHeap) {
-        long memtables = Math.min(Math.min(MAX_WRITE_BUFFER_BYTES, besideHeap / 8), heapBytes / 16 * 5);
-        return new MemoryBudget(bytes, heapBytes, memtables, besideHeap - memtables);
+    private static MemoryBudget divide(long bytes, long heapBytes, long besideHeap, int availableCpus) {
+        int cpus = usableCpus(bytes, availableCpus);
+        long forCpus = WRITE_BUFFER_BYTES_PER_CPU * Math.max(MIN_WRITING_CPUS, Math.min(MAX_WRITING_CPUS, cpus));
+        long memtables = Math.min(Math.min(forCpus, besideHeap / 8), heapBytes / 16 * 5);
+        return new MemoryBudget(bytes, heapBytes, memtables, besideHeap - memtables, cpus);
     }
 
     /** A container has no other processes to leave memory to, and direct reads make no use of the page cache. */
@@ -132,13 +157,13 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     public MemoryBudget withMemtableBytes(long memtableBytes) {
         long memtables = Math.min(memtableBytes, maxMemtableBytes()) / 2 * 5;
         return new MemoryBudget(
-                bytes, heapBytes, memtables, Math.max(MIN_POOL_BYTES, poolBytes + writeBufferBytes - memtables));
+                bytes, heapBytes, memtables, Math.max(MIN_POOL_BYTES, poolBytes + writeBufferBytes - memtables), cpus);
     }
 
     /** Returns the budget with a pool that is no larger than the given size, unless that is too small to work. */
     public MemoryBudget withPoolOfAtMost(long maxBytes) {
         return new MemoryBudget(
-                bytes, heapBytes, writeBufferBytes, Math.max(MIN_POOL_BYTES, Math.min(poolBytes, maxBytes)));
+                bytes, heapBytes, writeBufferBytes, Math.max(MIN_POOL_BYTES, Math.min(poolBytes, maxBytes)), cpus);
     }
 
     /** The size of the block cache. It cannot grow while a store is open, so it leaves room for growing filters. */

@@ -15,10 +15,12 @@ public record OpenFiles(long limit) {
     static final int MAX_FOR_STORE = 1 << 20;
 
     /**
-     * With direct reads, each of two subcompactions opens the files of level 0 again, beyond RocksDB's own limit. For each
-     * flush thread, this covers one column family at its stop trigger, or all of them at their compaction trigger.
+     * With direct reads, each subcompaction opens the files of level 0 again, beyond RocksDB's own limit. For one flush thread, this covers one column family at its stop trigger, or all of them at their compaction trigger.
      */
-    static final int DIRECT_READERS_PER_FLUSH_THREAD = 192;
+    private static final int MIN_DIRECT_READERS = RocksOptions.MIN_SUBCOMPACTIONS * RocksTuning.LEVEL_0_MAX_FILES;
+
+    private static final int MAX_DIRECT_READERS =
+            RocksOptions.MAX_FLUSH_THREADS * RocksOptions.MAX_SUBCOMPACTIONS * RocksTuning.LEVEL_0_MAX_FILES;
 
     private static final int STORE_PART = 16;
     private static final int INDEXES_PART = 32;
@@ -38,8 +40,7 @@ public record OpenFiles(long limit) {
 
     /** Returns the number of files for the direct reads of compactions, which is 0 if they would not suffice. */
     int forCompactions() {
-        return DIRECT_READERS_PER_FLUSH_THREAD
-                * Math.min(RocksOptions.MAX_FLUSH_THREADS, forStore() / DIRECT_READERS_PER_FLUSH_THREAD);
+        return Math.min(MAX_DIRECT_READERS, forStore() / MIN_DIRECT_READERS * MIN_DIRECT_READERS);
     }
 
     /** Returns the number of files that all search indexes together keep open. */

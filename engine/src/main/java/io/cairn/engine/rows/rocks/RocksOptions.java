@@ -40,11 +40,18 @@ public record RocksOptions(
     private static final long MIB = 1 << 20;
     static final int BLOCK_BYTES = 4 << 10;
 
-    /** A flush takes about a sixth of the CPU time of writes, and spends part of its time waiting for syncs. */
-    private static final int JOBS_PER_FLUSH_THREAD = 3;
+    /** A flush takes up to a quarter of the CPU time of writes, and spends part of its time waiting for syncs. */
+    private static final int JOBS_PER_FLUSH_THREAD = 2;
 
     /** The intent record of a flush has room for this many files per column family. */
     static final int MAX_FLUSH_THREADS = 8;
+
+    /** With direct reads, one subcompaction works while another waits. */
+    static final int MIN_SUBCOMPACTIONS = 2;
+
+    static final int MAX_SUBCOMPACTIONS = 4;
+    private static final int JOBS_PER_SUBCOMPACTION = 4;
+    private static final int MANY_OPEN_FILES = 1 << 15;
 
     /** Level 0 grows with the flush threads, and its files stay open while they are read, whatever the limit. */
     private static final int OPEN_FILES_PER_FLUSH_THREAD = 64;
@@ -135,9 +142,17 @@ public record RocksOptions(
         return maxOpenFiles == -1 ? threads : Math.min(threads, maxOpenFiles / OPEN_FILES_PER_FLUSH_THREAD);
     }
 
+    /** The threads of one compaction out of level 0. Each opens all its files, so more need a high limit of open files. */
+    int subcompactions() {
+        int wanted = openFilesLimit() >= MANY_OPEN_FILES
+                ? Math.min(MAX_SUBCOMPACTIONS, backgroundJobs / JOBS_PER_SUBCOMPACTION)
+                : 0;
+        return Math.min(backgroundJobs, Math.max(MIN_SUBCOMPACTIONS, wanted));
+    }
+
     /** Whether there are enough descriptors for {@link DirectReads#COMPACTIONS}. */
     boolean canCompactDirectly(OpenFiles shares) {
-        return flushThreads() * OpenFiles.DIRECT_READERS_PER_FLUSH_THREAD <= shares.forCompactions();
+        return flushThreads() * subcompactions() * RocksTuning.LEVEL_0_MAX_FILES <= shares.forCompactions();
     }
 
     /** The size from which the rows of a column family in one flush are worth an SST file. */
@@ -165,7 +180,7 @@ public record RocksOptions(
     public static RocksOptions defaults(MemoryBudget budget) {
         OpenFiles shares = OpenFiles.ofProcess();
         int files = shares.limit() >= 1 << 16 ? -1 : shares.forStore();
-        return defaults(budget, Runtime.getRuntime().availableProcessors(), files);
+        return defaults(budget, budget.cpus(), files);
     }
 
     /** The largest row cache that leaves enough direct memory for other uses. */

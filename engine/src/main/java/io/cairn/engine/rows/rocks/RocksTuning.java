@@ -70,7 +70,7 @@ public final class RocksTuning implements AutoCloseable {
     /** Every read checks these files, and more of them make writes no faster. */
     private static final int LEVEL_0_FILES = 12;
 
-    private static final int LEVEL_0_MAX_FILES = 96;
+    static final int LEVEL_0_MAX_FILES = 96;
     private static final int LEVEL_0_MEMTABLES = 6;
 
     /** The options that {@link LevelSizer} changes or relies on. */
@@ -95,9 +95,6 @@ public final class RocksTuning implements AutoCloseable {
 
     /** RocksDB's default for the size of a compaction, in files of the target size. */
     private static final int COMPACTION_FILES = 25;
-
-    /** The threads of one compaction out of level 0. With direct reads, one of them works while the other waits. */
-    private static final int SUBCOMPACTIONS = 2;
 
     /** What the database is opened for. */
     public enum Purpose {
@@ -315,8 +312,7 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     private int subcompactions() {
-        int jobs = options.backgroundJobs();
-        return purpose == Purpose.BULK_LOAD ? jobs : Math.min(SUBCOMPACTIONS, jobs);
+        return purpose == Purpose.BULK_LOAD ? options.backgroundJobs() : options.subcompactions();
     }
 
     private DBOptions database() {

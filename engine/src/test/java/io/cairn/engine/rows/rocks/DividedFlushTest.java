@@ -230,7 +230,7 @@ class DividedFlushTest {
     @ParameterizedTest
     @CsvSource({"LIVE, 1, 1", "LIVE, 8, 8", "BULK_LOAD, 4, 1"})
     void readAheadOfAFullLevel0FitsIntoHalfTheBlockCache(RocksTuning.Purpose purpose, int threads, int filesPerFlush) {
-        MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(1L << 30, 1L << 30), 100 << 20);
+        MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(1L << 30, 1L << 30), 100 << 20, 2);
         RocksOptions options = RocksOptions.defaults(budget, 2, -1).withFlushThreads(threads);
         try (RocksTuning tuning = new RocksTuning(options, purpose)) {
             long bytes = tuning.databaseOptions().compactionReadaheadSize()

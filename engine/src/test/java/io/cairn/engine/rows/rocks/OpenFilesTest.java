@@ -26,4 +26,14 @@ class OpenFilesTest {
         assertTrue(withManyCpus(shares).canCompactDirectly(shares));
         assertEquals(3 * 1536 + 768, shares.total());
     }
+
+    @Test
+    void aVeryHighLimitAllowsMoreSubcompactions() {
+        OpenFiles shares = new OpenFiles(1 << 20);
+        assertEquals(4, withManyCpus(shares).subcompactions());
+        assertTrue(withManyCpus(shares).canCompactDirectly(shares));
+        assertEquals(
+                2,
+                RocksOptions.defaults(MemoryBudget.of(0), 8, shares.forStore()).subcompactions());
+    }
 }

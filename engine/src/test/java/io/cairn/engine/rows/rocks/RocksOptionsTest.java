@@ -15,7 +15,7 @@ class RocksOptionsTest {
     void compactionReadaheadNeedsLessMemoryThanTheBlockCache() {
         for (long mebibytes : new long[] {256, 1024, 16_384}) {
             long bytes = mebibytes << 20;
-            MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(bytes, bytes), bytes / 10);
+            MemoryBudget budget = MemoryBudget.of(0, new MachineMemory(bytes, bytes), bytes / 10, 2);
             RocksOptions options = RocksOptions.defaults(budget, 2, -1);
             try (RocksTuning tuning = new RocksTuning(options, RocksTuning.Purpose.LIVE)) {
                 long ahead = tuning.databaseOptions().compactionReadaheadSize()

@@ -95,6 +95,12 @@ final class CustomOptions {
         return last(List.of("-Xmn", "-XX:NewSize=", "-XX:MaxNewSize=", "-XX:NewRatio=")) != null;
     }
 
+    /** The number of CPUs that they tell the JVM to assume, or else the given one. */
+    int cpus(int detected) {
+        Option count = last(List.of("-XX:ActiveProcessorCount="));
+        return count == null || count.bytes() <= 0 ? detected : (int) count.bytes();
+    }
+
     /** Whether they configure class data sharing, which the JVM does not allow together with an AOT cache. */
     boolean configuresClassSharing() {
         return last(List.of("-Xshare:", "-XX:SharedArchiveFile=", "-XX:AOTCache=", "-XX:AOTMode=")) != null;

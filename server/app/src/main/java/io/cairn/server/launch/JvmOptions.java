@@ -19,12 +19,14 @@ record JvmOptions(int java, CustomOptions custom) {
     /**
      * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
      * not returned to the system after each flush. The row cache and Netty allocate 4 MiB at a time, which is mapped
-     * separately and does return to the system. All threads use one arena, because only the main arena grows by more
-     * than is requested: any other makes a system call for each block that RocksDB reads.
+     * separately and does return to the system.
      */
-    static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1:glibc.malloc.arena_max=1"
+    private static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1"
             + ":glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
             + ":glibc.malloc.trim_threshold=268435456";
+
+    /** Each further arena of malloc can keep 64 MiB of free memory that the others cannot use. */
+    private static final long BYTES_PER_ARENA = 1L << 30;
 
     private static final long MIN_YOUNG_MB = 32;
     private static final long MAX_YOUNG_MB = 512;
@@ -33,6 +35,15 @@ record JvmOptions(int java, CustomOptions custom) {
     private static final long MIN_FIXED_HEAP_MB = 768;
     private static final long BESIDE_CUSTOM_HEAP_MB = 192;
     private static final long SMALL_HEAP_BYTES = 256 << 20;
+
+    /**
+     * The value of {@code GLIBC_TUNABLES}. Each arena has one lock, so there is one for every two CPUs. More would not
+     * help, and any but the first makes a system call each time that it grows by a block.
+     */
+    static String mallocTunables(long budgetBytes, int cpus) {
+        return MALLOC_TUNABLES + ":glibc.malloc.arena_max="
+                + Math.max(1, Math.min(cpus / 2, budgetBytes / BYTES_PER_ARENA));
+    }
 
     /** The options of every program. */
     List<String> common(String libraryPath) {

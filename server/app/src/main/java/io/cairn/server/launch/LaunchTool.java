@@ -103,13 +103,17 @@ public final class LaunchTool {
             // Without the archive, classes exceed the default of 21 MB, which triggers a full collection.
             options.add("-XX:MetaspaceSize=64m");
         }
-        options.addAll(jvm.collector(
-                budget, Runtime.getRuntime().availableProcessors(), program.kind() == Program.Kind.SERVER));
+        int available = jvm.custom().cpus(Runtime.getRuntime().availableProcessors());
+        int cpus = MemoryBudget.usableCpus(budget, available);
+        if (cpus < available) {
+            options.add("-XX:ActiveProcessorCount=" + cpus); // for the threads of the JVM and the arenas of Netty
+        }
+        options.addAll(jvm.collector(budget, cpus, program.kind() == Program.Kind.SERVER));
         if (program.kind() != Program.Kind.READER) {
             options.add(Budget.OPTION + (budget >> 20));
         }
         if (variable("GLIBC_TUNABLES") == null) {
-            script.append("export GLIBC_TUNABLES=" + JvmOptions.MALLOC_TUNABLES + "\n");
+            script.append("export GLIBC_TUNABLES=" + JvmOptions.mallocTunables(budget, cpus) + "\n");
         }
     }
 

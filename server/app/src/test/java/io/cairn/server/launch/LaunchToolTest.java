@@ -20,6 +20,8 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LaunchToolTest {
     private static final long MIB = 1 << 20;
@@ -261,5 +263,19 @@ class LaunchToolTest {
         assertEquals(0, Files.size(dir.resolve("classes-java17.jsa")));
         String option = "-XX:SharedArchiveFile=" + write("classes-java17.jsa", "classes");
         assertTrue(archive.options(List.of(), 256 * MIB).contains(option));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4gb, 2, 2, 1", "4gb, 4, 4, 2", "4gb, 16, 16, 4", "2gb, 96, 16, 2", "256mb, 96, 4, 1"})
+    void threadsAndArenasFollowTheCpusAsFarAsTheMemoryAllows(String budget, int available, int used, int arenas)
+            throws InterruptedException {
+        String script = new LaunchTool(Map.of(
+                        "CAIRN_NO_ARCHIVE",
+                        "1",
+                        "CAIRN_SAVED_JAVA_TOOL_OPTIONS",
+                        "-XX:ActiveProcessorCount=" + available))
+                .script("cairn", List.of("server", "--memory-budget", budget), CONTAINER);
+        assertEquals(used < available, script.contains("'-XX:ActiveProcessorCount=" + used + "'"), script);
+        assertTrue(script.contains("arena_max=" + arenas + "\n"), script);
     }
 }

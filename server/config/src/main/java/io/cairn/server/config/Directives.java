@@ -59,8 +59,8 @@ public final class Directives {
     public static final Directive IO_THREADS = NETWORK.directive(Kind.INTEGER, "io-threads", "0")
             .range(0, 256)
             .fixed()
-            .doc(
-                    "Number of event loops, which read, execute and answer commands; 0 for one per core, up to 4. Values above 64 count as 64.");
+            .doc("Number of event loops, which read, execute and answer commands; 0 for one per CPU up to 4, and"
+                    + " from 8 CPUs for half of them, up to 16. Values above 64 count as 64.");
     public static final Directive DISK_THREADS = NETWORK.directive(Kind.INTEGER, "disk-threads", "0")
             .range(0, 128)
             .fixed()
@@ -260,9 +260,8 @@ public final class Directives {
     public static final Directive ROCKS_JOBS = ROCKSDB.directive(Kind.INTEGER, "rocksdb-background-jobs", "0")
             .range(0, 64)
             .fixed()
-            .doc(
-                    "Number of threads for compactions; 0 for one per CPU, but at least 3. A flush is divided among a third"
-                            + " as many further threads, up to 8.");
+            .doc("Number of threads for compactions; 0 for one per CPU, but at least 3. A flush is divided among half"
+                    + " as many further threads, up to 8.");
     public static final Directive ROCKS_RATE = ROCKSDB.directive(
                     Kind.MEMORY, "rocksdb-background-bytes-per-second", "0")
             .fixed()

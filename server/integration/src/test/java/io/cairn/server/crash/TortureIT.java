@@ -107,7 +107,7 @@ class TortureIT {
         if (engine.equals("rocksdb") && seed % 2 != 0) {
             directives.addAll(SlowReads.TINY_CACHES);
         }
-        directives.addAll(List.of("--rocksdb-background-jobs", "12")); // four threads for each flush
+        directives.addAll(List.of("--rocksdb-background-jobs", "8")); // four threads for each flush
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
         directives.addAll(List.of("--wal-retention-bytes", "300000"));
         for (int i = 0; i < WRITERS; i++) {
