@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.Engine;
 import io.cairn.engine.inspect.CheckReport;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.inspect.Finding;
@@ -14,13 +15,16 @@ import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.BootId;
+import io.cairn.replication.replica.PromotionGuard;
 import io.cairn.server.corruption.Flips;
+import io.cairn.server.crash.CrashedState;
 import io.cairn.server.crash.Directories;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
@@ -297,6 +301,41 @@ class FormerVersionIT {
         try (RunningServer server = RunningServer.start("--dir", restored.toString());
                 RespClient client = new RespClient(server.port())) {
             assertEquals(expected, saved(client, restored));
+        }
+    }
+
+    /** The node had followed port 7390. It has 3,000 long keys and 2,000 short ones, whose last SETs are not flushed. */
+    @Test
+    void usesTheKeyFilterTheHintsAndThePromotionRecordOfRelease13() throws IOException {
+        unpack("former/" + RELEASE_13 + ".zip", directory);
+        Path data = directory.resolve("promoted");
+        requireHealthy(data);
+        Path copy = directory.resolve("copy");
+        LiveDirectory.copy(data, copy);
+        try (RunningServer server = RunningServer.start(
+                        "--dir",
+                        data.toString(),
+                        "--rocksdb-row-cache-bytes",
+                        "16mb",
+                        "--rocksdb-write-buffer-bytes",
+                        "1mb");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(5000L, client.succeed("DBSIZE"));
+            assertTrue(server.context().keyspace().hints().used() > 0, "recovery has used the hints");
+            server.context().keyspace().flush();
+            for (int key = 1; key <= 2000; key++) {
+                assertEquals("new", client.text("GET", "short:" + key));
+                assertEquals(8000L, client.succeed("STRLEN", "long:" + (1000 + key)));
+            }
+            String rows = client.text("INFO", "rows");
+            assertTrue(rows.contains("key_filter_state:ready") && rows.contains("key_filter_scans:0"), rows);
+        }
+        try (Engine engine = CrashedState.open(copy, false)) {
+            PromotionGuard guard = new PromotionGuard(engine);
+            guard.restarted("127.0.0.1", 7390);
+            assertTrue(guard.isGuarded());
+            guard.restarted("127.0.0.1", 7389);
+            assertFalse(guard.isGuarded(), "an unreadable record would stand for every primary");
         }
     }
 
