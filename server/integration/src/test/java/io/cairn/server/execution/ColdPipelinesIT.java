@@ -5,12 +5,17 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -26,6 +31,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class ColdPipelinesIT {
     /** The row cache holds fewer than half of these, so the first ones have been evicted. */
     private static final int KEYS = 20_000;
+
+    /** The row cache has a multiple of this number of stamps. */
+    private static final int STAMPS = 256;
 
     private static final int DEPTH = 16;
     private static final String VALUE = "v".repeat(300);
@@ -81,11 +89,12 @@ final class ColdPipelinesIT {
         while (clients.size() < connections) {
             connect();
         }
-        int key = 0;
+        Iterator<String> keys = keysWithDistinctStamps();
         for (RespClient client : clients) {
-            for (int i = 0; i < DEPTH; i++, key++) {
-                client.send("APPEND", "k" + key, "x");
-                client.send("STRLEN", "k" + key);
+            for (int i = 0; i < DEPTH; i++) {
+                String key = keys.next();
+                client.send("APPEND", key, "x");
+                client.send("STRLEN", key);
             }
             client.flush();
         }
@@ -94,10 +103,8 @@ final class ColdPipelinesIT {
                 assertEquals(VALUE.length() + 1L, client.receive());
             }
         }
-        assertTrue(reads.get() >= key, reads + " reads");
-        // The row cache refuses a loaded row if another client has written a key with the same stamp meanwhile.
-        // The rest of that pipeline then runs on the pool, where each STRLEN commits the write before it.
-        assertTrue(commitsOnPool.get() <= connections / 2 * DEPTH, commitsOnPool + " commits");
+        assertTrue(reads.get() >= connections * DEPTH, reads + " reads");
+        assertTrue(commitsOnPool.get() < connections, commitsOnPool + " commits");
     }
 
     @Test
@@ -126,6 +133,17 @@ final class ColdPipelinesIT {
         assertEquals((long) VALUE.length(), client.receive());
         assertEquals((long) VALUE.length(), client.receive());
         assertEquals(2, overlapping.get());
+    }
+
+    /** The row cache refuses a loaded row if a key with the same stamp has been written meanwhile. */
+    private Iterator<String> keysWithDistinctStamps() {
+        Map<Integer, String> byStamp = new LinkedHashMap<>();
+        for (int i = 0; i < KEYS / 10; i++) {
+            byte[] key = ("k" + i).getBytes(StandardCharsets.UTF_8);
+            int namespace = server.context().keyspace().state().namespace(0, key);
+            byStamp.putIfAbsent(RowHash.of(namespace, key) & (STAMPS - 1), "k" + i);
+        }
+        return byStamp.values().iterator();
     }
 
     private static void onDiskRead(Runnable hook) {
