@@ -87,7 +87,7 @@
 
   <build>
     <plugins>
-      <!-- The tests with the tag "production" run here, with the JVM options of the launcher. -->
+      <!-- The tests with the tag "production" run here, with the JVM options of the launcher. In-process servers see 16 CPUs. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>
@@ -98,7 +98,7 @@
               <goal>integration-test</goal>
             </goals>
             <configuration>
-              <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit.production}</argLine>
+              <argLine>@{argLine} ${cairn.test.options} ${cairn.test.jit.production} -XX:ActiveProcessorCount=16 -XX:ParallelGCThreads=2 -XX:CICompilerCount=2</argLine>
               <groups>(${cairn.test.integration}) &amp; production</groups>
               <systemPropertyVariables>
                 <cairn.child.options>${cairn.test.jit.production}</cairn.child.options>

@@ -316,7 +316,7 @@ class SlotsTest {
     }
 
     static List<Integer> failingWrites() {
-        return Tier.first(2, List.of(1, 5, 2, 3, 4, 6, 7, 8));
+        return Tier.rotate(2, List.of(1, 5, 2, 3, 4, 6, 7, 8));
     }
 
     /** The last writes come behind the step with which the slots count. */

@@ -1,5 +1,7 @@
 package io.cairn.testing;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -22,8 +24,13 @@ public final class Tier {
         return isFull() ? forFull : forCi;
     }
 
-    /** Returns all variants of a test in a full run, and otherwise the first {@code count}. */
-    public static <T> List<T> first(int count, List<T> variants) {
-        return choose(variants.subList(0, count), variants);
+    /**
+     * Returns all variants of a test in a full run, and otherwise {@code count} consecutive ones. The property
+     * {@code cairn.rotation}, which {@code bin/cairn-test} derives from the commit, selects the first.
+     */
+    public static <T> List<T> rotate(int count, List<T> variants) {
+        List<T> rotated = new ArrayList<>(variants);
+        Collections.rotate(rotated, -Integer.parseInt(System.getProperty("cairn.rotation", "0")));
+        return choose(rotated.subList(0, count), variants);
     }
 }

@@ -93,7 +93,7 @@ class DeletedRowsTest {
     }
 
     static List<Arguments> flushes() {
-        return Tier.first(1, List.of(Arguments.of(true, true), Arguments.of(true, false), Arguments.of(false, false)));
+        return Tier.rotate(1, List.of(Arguments.of(true, true), Arguments.of(true, false), Arguments.of(false, false)));
     }
 
     @ParameterizedTest

@@ -44,7 +44,7 @@ final class InterruptedRestoreIT {
     }
 
     static List<String> modes() {
-        return Tier.first(1, List.of("--expired=as_it_was", "--as-replica"));
+        return Tier.rotate(1, List.of("--expired=as_it_was", "--as-replica"));
     }
 
     @ParameterizedTest

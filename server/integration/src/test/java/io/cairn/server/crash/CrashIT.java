@@ -9,6 +9,7 @@ import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.CrashingServer.Way;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,7 +29,8 @@ import org.slf4j.LoggerFactory;
  */
 class CrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);
-    private static final int WRITERS = 3;
+
+    private static final int MAX_WRITERS = 13; // each needs a database of its own
     private static final int LIVES = Tier.choose(3, 10);
     private static final List<Step> STEPS = List.of(
             Step.BEFORE_APPEND,
@@ -45,6 +47,8 @@ class CrashIT {
     @TempDir
     Path path;
 
+    private int cpus = 2;
+
     @Seeded(runs = 3, longRuns = 40)
     @Tag("smoke")
     void serverOnDiskKeepsWhatItAcknowledged(long seed) throws Exception {
@@ -52,15 +56,26 @@ class CrashIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Tag("full")
     void serverThatSyncsAlwaysKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, false, "always");
     }
 
     @Seeded(runs = 2, longRuns = 20)
-    @Tag("full")
     void serverInMemoryKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, true, "everysec");
+    }
+
+    @Seeded(runs = 2, longRuns = 20)
+    void serverOnSixteenCpusKeepsWhatItAcknowledged(long seed) throws Exception {
+        cpus = 16;
+        lives(seed, false, "everysec");
+    }
+
+    /** The heap determines the memory budget, which must afford all CPUs. */
+    private Program withCpus(Program program) {
+        List<String> options = new ArrayList<>(program.options());
+        options.addAll(List.of("-XX:ActiveProcessorCount=" + cpus, "-Xmx1g"));
+        return program.withOptions(options.toArray(String[]::new));
     }
 
     private void lives(long seed, boolean memory, String appendfsync) throws Exception {
@@ -68,8 +83,9 @@ class CrashIT {
         Path data = path.resolve("data");
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--appendfsync", appendfsync, "--engine", memory ? "memory" : "rocksdb"));
+        directives.addAll(List.of("--io-threads", Integer.toString(cpus)));
         List<Writer> writers = new ArrayList<>();
-        for (int i = 0; i < WRITERS; i++) {
+        for (int i = 0; i < Math.min(cpus + 1, MAX_WRITERS); i++) {
             writers.add(new Writer(i, random.split()));
         }
         String id = "";
@@ -81,7 +97,7 @@ class CrashIT {
             // A row cache that is too small to be warmed makes PEXPIREAT and PERSIST write only the heads of long rows.
             List<String> ofLife = new ArrayList<>(directives);
             ofLife.addAll(life % 2 == 0 ? List.of() : List.of("--rocksdb-row-cache-bytes", "1"));
-            try (Node child = testbed.addOn(data, CrashingServer.at(step, passage, Way.HALT), ofLife)
+            try (Node child = testbed.addOn(data, withCpus(CrashingServer.at(step, passage, Way.HALT)), ofLife)
                     .startOrExit()) {
                 if (child.hasStarted()) {
                     loadAndKill(child, writers, step == null ? pauseMillis : 1000);

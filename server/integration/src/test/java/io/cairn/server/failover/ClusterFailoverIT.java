@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -24,7 +25,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,7 +38,6 @@ import org.slf4j.LoggerFactory;
  * <p>{@code -Dcairn.rounds=N} runs N rounds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("full")
 class ClusterFailoverIT {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterFailoverIT.class);
     private static final int ROUNDS = Integer.getInteger("cairn.rounds", 2);
@@ -65,17 +64,20 @@ class ClusterFailoverIT {
     }
 
     @Test
+    @Variant
     void withOnlyCairnNodes() throws Exception {
         run(List.of(CAIRN, CAIRN, CAIRN, CAIRN), ROUNDS, this::failOver);
     }
 
     @Test
+    @Variant
     void betweenCairnAndARealRedis() throws Exception {
         Program redis = Program.peer(PeerServer.INSTALLED);
         run(List.of(CAIRN, redis, CAIRN, redis), ROUNDS, this::failOver);
     }
 
     @Test
+    @Variant
     void withVotesOfRealNodes() throws Exception {
         Program redis = Program.peer(PeerServer.INSTALLED);
         run(List.of(CAIRN, redis, redis, CAIRN), ROUNDS, this::failOver);
@@ -83,6 +85,7 @@ class ClusterFailoverIT {
 
     /** Either side of a move fails over while a slot with many keys moves. */
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void whileSlotsMove(long seed) throws Exception {
         Random random = new Random(seed);
         run(List.of(CAIRN, CAIRN, CAIRN, CAIRN, CAIRN), ROUNDS, round -> {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Variant;
 import io.cairn.testing.history.RegisterHistory;
 import io.cairn.testing.history.Request;
 import io.cairn.testing.nodes.Cluster;
@@ -26,7 +27,6 @@ import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +36,6 @@ import org.slf4j.LoggerFactory;
  * history of their clients for linearizability. It then turns {@code linearizable-reads} off, and requires that the
  * same check finds a stale read. {@code -Dcairn.failovers=N} sets the number of failovers.
  */
-@Tag("full")
 final class LinearizabilityIT {
     private static final Logger LOG = LoggerFactory.getLogger(LinearizabilityIT.class);
     private static final int FAILOVERS = Integer.getInteger("cairn.failovers", 3);
@@ -81,21 +80,25 @@ final class LinearizabilityIT {
     private volatile boolean isRunning;
 
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void sentinelGroup(long seed) throws Exception {
         check(Setup.SENTINEL, seed);
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void clusterOfOneShard(long seed) throws Exception {
         check(Setup.ONE_SHARD, seed);
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void clusterOfThreeShards(long seed) throws Exception {
         check(Setup.THREE_SHARDS, seed);
     }
 
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void standaloneGroup(long seed) throws Exception {
         check(Setup.STANDALONE_GROUP, seed);
     }

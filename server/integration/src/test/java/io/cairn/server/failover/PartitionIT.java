@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Client;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -23,7 +24,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
@@ -59,12 +59,13 @@ final class PartitionIT {
     private NodeGroup voters;
 
     @Seeded(runs = 1, longRuns = 10)
+    @Variant
     void clusterLosesNothing(long seed) throws Exception {
         assertNothingLost(run(new Setup(true, true, 1), Tier.choose(2, 6), seed));
     }
 
     @Seeded(runs = 1, longRuns = 10)
-    @Tag("full")
+    @Variant
     void sentinelLosesNothing(long seed) throws Exception {
         assertNothingLost(run(new Setup(false, true, 2), 3, seed));
     }

@@ -5,6 +5,7 @@ import static io.cairn.server.group.GroupStepsIT.GROUP;
 import static io.cairn.server.group.GroupStepsIT.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -23,12 +24,10 @@ import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Follows the procedures of {@code docs/operate/group-procedures.md} step by step. */
-@Tag("full")
 class GroupProceduresIT {
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -46,6 +45,7 @@ class GroupProceduresIT {
     }
 
     @Test
+    @Variant
     void newAddresses() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, GROUP).start();
         Node primary = StandaloneGroup.create(nodes).awaitHealthy();
@@ -81,6 +81,7 @@ class GroupProceduresIT {
 
     /** Each step is interrupted after its first node by a restart and a handover, so that the nodes must log in again. */
     @Test
+    @Variant
     void newPassword() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.CAIRN, GROUP);
         nodes.forEach(node -> node.withConfigFile().with("--requirepass", "old", "--masterauth", "old"));
@@ -115,6 +116,7 @@ class GroupProceduresIT {
     }
 
     @Test
+    @Variant
     void fromAClusterOfOneShard() throws Exception {
         NodeGroup cluster = testbed.startClusterNodes(3, Presets.patient(1));
         CommandRun.of("cluster", "create", cluster.get(0), cluster.get(1), cluster.get(2))
@@ -166,6 +168,7 @@ class GroupProceduresIT {
     }
 
     @Test
+    @Variant
     void fromSentinelWithoutAGap() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, Presets.patient(1));
         Node former = nodes.get(0).start();

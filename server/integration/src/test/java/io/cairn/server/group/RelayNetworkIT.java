@@ -3,12 +3,12 @@ package io.cairn.server.group;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.testing.Variant;
 import io.cairn.testing.server.JavaCommand;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
@@ -18,7 +18,6 @@ import org.slf4j.LoggerFactory;
  * Runs the {@link RelayTrials} in a private network namespace, and logs their results. {@code -Dcairn.relay=JAR} measures
  * the relay of another release, and {@code -Dcairn.transport=NAME} another transport.
  */
-@Tag("full")
 class RelayNetworkIT {
     private static final Logger LOG = LoggerFactory.getLogger(RelayNetworkIT.class);
 
@@ -26,11 +25,13 @@ class RelayNetworkIT {
     private Path directory;
 
     @Test
+    @Variant
     void shortConnectionsDoNotExhaustThePortsOfARelay() throws Exception {
         run(RelayTrials.Trial.SHORT_CONNECTIONS);
     }
 
     @Test
+    @Variant
     void aDeadLinkIsClosedButASlowOneIsNot() throws Exception {
         run(RelayTrials.Trial.DEAD_LINK);
     }

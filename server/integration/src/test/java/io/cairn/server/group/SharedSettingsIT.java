@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
@@ -151,7 +152,7 @@ class SharedSettingsIT {
     }
 
     @Test
-    @Tag("full")
+    @Variant
     void acknowledgedChangesSurviveKills() throws Exception {
         add(Program.CAIRN, 3_000, SHARING);
         Node primary = create();
@@ -171,7 +172,7 @@ class SharedSettingsIT {
     }
 
     @Test
-    @Tag("full")
+    @Variant
     void handoversUndoNoAcknowledgedChange() throws Exception {
         createInProcess();
         for (int round = 0; round < 4; round++) {

@@ -109,7 +109,7 @@ final class BeyondHeapIT {
     /** Short elements and fresh forms take most of the time, so there are fewer of them. */
     private static Map<LargeDataset, List<CommandForm>> sample(Random random) throws IOException {
         Map<LargeDataset, List<CommandForm>> plan = new LinkedHashMap<>();
-        for (String length : Tier.first(1, List.of("long", "short"))) {
+        for (String length : Tier.choose(List.of("long"), List.of("long", "short"))) {
             Map<LargeDataset, List<CommandForm>> all = select("^\\w+ " + length);
             for (LargeDataset dataset :
                     draw(List.copyOf(all.keySet()), length.equals("long") ? Tier.choose(2, 6) : 2, random)) {

@@ -5,6 +5,7 @@ import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.history.Workload.Feature;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.Variant;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -34,7 +35,7 @@ final class HistoryIT {
     private static final int[] DELAY_PERCENTS = {0, 10, 25, 40, 60};
 
     @Seeded(runs = 2, longRuns = 30)
-    @Tag("full")
+    @Variant
     void onDiskWithTwoLoops(long seed) throws Exception {
         check(seed, "rocksdb", 2);
     }
@@ -45,13 +46,13 @@ final class HistoryIT {
     }
 
     @Seeded(runs = 2, longRuns = 30)
-    @Tag("full")
+    @Variant
     void inMemoryWithTwoLoops(long seed) throws Exception {
         check(seed, "memory", 2);
     }
 
     @Seeded(runs = 2, longRuns = 30)
-    @Tag("full")
+    @Variant
     void inMemoryWithSixteenLoops(long seed) throws Exception {
         check(seed, "memory", 16);
     }

@@ -20,6 +20,11 @@ final class ProductionOptionsIT {
     }
 
     @Test
+    void inProcessServersSeeSixteenCpus() {
+        assertEquals(16, Runtime.getRuntime().availableProcessors());
+    }
+
+    @Test
     void childJvmsHaveTheOptionsOfTheLauncher() {
         assertProductionOptions(JavaCommand.withoutArchive(List.of(), "Main", List.of()));
     }

@@ -8,6 +8,7 @@ import static io.cairn.testing.server.DiskCache.directives;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -18,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +36,7 @@ final class MaxDiskCrashIT {
     }
 
     @Test
-    @Tag("full")
+    @Variant
     void keepsTheLimitAndTheHotKeysAcrossRestarts() throws Exception {
         String[] lfu = directives("allkeys-lfu", "--lfu-decay-time", "0");
         try (Node server = start(lfu);
@@ -76,6 +76,7 @@ final class MaxDiskCrashIT {
     }
 
     @Test
+    @Variant
     void aReplicaEvictsOnlyAfterAFailover() throws Exception {
         try (Node primary = start(directives(
                         "allkeys-lru", "--min-replicas-to-ack", "1", "--min-replicas-ack-timeout", "600000"));

@@ -88,7 +88,7 @@ final class MaxDiskIT {
     }
 
     static List<String> allkeysPolicies() {
-        return Tier.first(2, List.of("allkeys-lru", "allkeys-lfu", "allkeys-lrm", "allkeys-random"));
+        return Tier.rotate(2, List.of("allkeys-lru", "allkeys-lfu", "allkeys-lrm", "allkeys-random"));
     }
 
     @ParameterizedTest
@@ -116,7 +116,7 @@ final class MaxDiskIT {
     }
 
     static List<String> volatilePolicies() {
-        return Tier.first(
+        return Tier.rotate(
                 1, List.of("volatile-ttl", "volatile-lru", "volatile-lrm", "volatile-lfu", "volatile-random"));
     }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.crash.DirectoryHealth;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Relay;
@@ -28,7 +29,6 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,7 +39,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * attempt is made immediately.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
-@Tag("full")
 class LargeMoveCrashIT {
     private static final int SOURCE = 0;
     private static final int TARGET = 1;
@@ -112,6 +111,7 @@ class LargeMoveCrashIT {
     }
 
     @Test
+    @Variant
     void interruptedMigrationLeavesTheValueOnTheSource() throws Exception {
         Cluster cluster =
                 Cluster.create(testbed.add(2, CAIRN, Presets.cluster(60_000)).start(), 2);
@@ -220,6 +220,7 @@ class LargeMoveCrashIT {
     }
 
     @Test
+    @Variant
     void noAcknowledgedStreamWriteIsLost() throws Exception {
         Cluster cluster =
                 Cluster.create(testbed.add(2, CAIRN, Presets.cluster(60_000)).start(), 2);

@@ -42,7 +42,7 @@ final class ImportCrashIT {
     }
 
     static List<Step> steps() {
-        return Tier.first(2, List.of(Step.BEFORE_CURRENT, Step.AFTER_CURRENT, Step.STAGED, Step.BEFORE_DELETE));
+        return Tier.rotate(2, List.of(Step.BEFORE_CURRENT, Step.AFTER_CURRENT, Step.STAGED, Step.BEFORE_DELETE));
     }
 
     @ParameterizedTest

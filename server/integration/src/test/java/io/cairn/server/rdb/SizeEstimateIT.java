@@ -129,7 +129,7 @@ final class SizeEstimateIT {
     }
 
     static List<Dataset> datasets() {
-        return Tier.first(1, List.of(Dataset.COLLECTIONS, Dataset.COUNTERS, Dataset.DOCUMENTS));
+        return Tier.rotate(1, List.of(Dataset.COLLECTIONS, Dataset.COUNTERS, Dataset.DOCUMENTS));
     }
 
     @ParameterizedTest

@@ -155,7 +155,7 @@ class RebalanceIT {
     }
 
     static List<String> clusters() {
-        return Tier.first(1, List.of("ours real ours", "ours ours ours", "real real real"));
+        return Tier.rotate(1, List.of("ours real ours", "ours ours ours", "real real real"));
     }
 
     @ParameterizedTest

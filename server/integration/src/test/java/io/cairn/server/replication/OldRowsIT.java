@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -137,7 +136,6 @@ final class OldRowsIT {
     }
 
     @Seeded(runs = 1, longRuns = 30)
-    @Tag("full")
     void recoveryAndAKilledReplicaUseTheIntactRows(long seed) throws IOException {
         Node primary = node().start();
         UpdateModel model = model(primary, seed);

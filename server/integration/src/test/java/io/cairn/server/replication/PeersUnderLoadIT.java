@@ -14,6 +14,7 @@ import io.cairn.server.differential.RandomLoad;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.differential.Subject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -51,13 +52,13 @@ final class PeersUnderLoadIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Tag("full")
+    @Variant
     void redis70(long seed) throws Exception {
         follow(PeerServer.INSTALLED, seed);
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Tag("full")
+    @Variant
     void redis80(long seed) throws Exception {
         follow(PeerServer.REDIS_8_0, seed);
     }
@@ -68,7 +69,7 @@ final class PeersUnderLoadIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Tag("full")
+    @Variant
     void valkey81(long seed) throws Exception {
         follow(PeerServer.VALKEY_8_1, seed);
     }
@@ -81,7 +82,7 @@ final class PeersUnderLoadIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Tag("full")
+    @Variant
     void valkey91(long seed) throws Exception {
         follow(PeerServer.VALKEY_9_1, seed);
     }

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
@@ -17,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -63,7 +63,7 @@ final class ReplayHintsIT {
     }
 
     @Seeded(runs = 3, longRuns = 30)
-    @Tag("full")
+    @Variant
     void replicasWithOtherLayoutsUseHintsAlsoInAChainAndAfterAFailover(long seed) throws IOException {
         OverwriteModel model = new OverwriteModel(seed);
         Node first = node(Program.IN_PROCESS).start();
@@ -90,7 +90,7 @@ final class ReplayHintsIT {
     }
 
     @Seeded(runs = 3, longRuns = 30)
-    @Tag("full")
+    @Variant
     void aReplicaIsKilledWhileItCatchesUp(long seed) throws IOException {
         OverwriteModel model = new OverwriteModel(seed);
         Node primary = node(Program.IN_PROCESS).start();

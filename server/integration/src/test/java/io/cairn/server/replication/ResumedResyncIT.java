@@ -13,6 +13,7 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.Testbed;
@@ -40,7 +41,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -352,7 +352,6 @@ class ResumedResyncIT {
 
     @ParameterizedTest
     @MethodSource("tlsVariants")
-    @Tag("full")
     void resumesAfterTheReplicaIsKilled(boolean isSecure) throws Exception {
         try (Replica replica = new Replica(primary.port(), isSecure, true)) {
             interrupt(
@@ -365,7 +364,7 @@ class ResumedResyncIT {
 
     @ParameterizedTest
     @MethodSource("tlsVariants")
-    @Tag("full")
+    @Variant
     void startsOverAfterThePrimaryIsKilled(boolean isSecure) throws Exception {
         for (int percent : IS_LONG ? ALL_PERCENTS : new int[] {50}) {
             try (Replica replica = new Replica(primary.port(), isSecure, false)) {
@@ -393,7 +392,7 @@ class ResumedResyncIT {
 
     /** The last node is interrupted by a clean shutdown. */
     @Test
-    @Tag("full")
+    @Variant
     void resumesAlongAChain() throws Exception {
         try (Replica middle = new Replica(primary.port(), false, false)) {
             interrupt(primary.port(), middle, ResumedResyncIT::cut, 90);
@@ -404,7 +403,7 @@ class ResumedResyncIT {
     }
 
     @Test
-    @Tag("full")
+    @Variant
     void twoReplicasResumeAtDifferentPositions() throws Exception {
         try (Replica first = new Replica(primary.port(), false, false);
                 Replica second = MEGABYTES < 50

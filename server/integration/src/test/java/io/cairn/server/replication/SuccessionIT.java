@@ -125,7 +125,7 @@ final class SuccessionIT {
     }
 
     static List<Arguments> pairs() {
-        return Tier.first(
+        return Tier.rotate(
                 2,
                 List.of(
                         Arguments.of("valkey", "ours"),

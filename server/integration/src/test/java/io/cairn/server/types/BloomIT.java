@@ -288,7 +288,7 @@ final class BloomIT {
     }
 
     static List<Arguments> filters() {
-        return Tier.first(
+        return Tier.rotate(
                 1,
                 List.of(
                         Arguments.of(0.01, 1000, ""),

@@ -175,7 +175,7 @@ class DataTypeContractIT {
     }
 
     static List<String> recoveredEngines() {
-        return Tier.first(1, List.of("rocksdb", "memory"));
+        return Tier.rotate(1, List.of("rocksdb", "memory"));
     }
 
     /** A copy of a live directory is what a crash leaves. The first has only the WAL, the second also saved rows. */
