@@ -1,10 +1,13 @@
 package io.cairn.bench.cluster;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.RedisBenchmark;
-import io.cairn.bench.process.Program;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.process.Turn;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -13,12 +16,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench cluster}: failover time, cluster mode overhead, slot migration, and MIGRATE of a large hash.
@@ -28,14 +27,10 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "cluster",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures failover time against Redis, the overhead of cluster mode, slot migration against"
                 + " Valkey, and client latency while a large hash is migrated.")
-public final class ClusterCommand implements Callable<Integer> {
+public final class ClusterCommand extends Benchmark {
     private static final int PIPELINE = 16;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -78,46 +73,42 @@ public final class ClusterCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
-
     /** Runs the parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         Report report = new Report("Cairn: cluster");
-        try (Scratch scratch = Scratch.create()) {
-            for (String part : parts) {
+        for (String part : parts) {
+            try (Fleet fleet = new Fleet()) {
                 report.table(
                         switch (part) {
-                            case "failover" -> failover(scratch);
-                            case "synchronous" -> synchronousFailover(scratch);
-                            case "cost" -> cost(scratch);
-                            case "relay" -> RelayCost.measure(scratch, requests, progress);
-                            case "slots" -> slots(scratch);
-                            case "move" -> move(scratch);
+                            case "failover" -> failover(fleet);
+                            case "synchronous" -> synchronousFailover(fleet);
+                            case "cost" -> cost(fleet);
+                            case "relay" -> RelayCost.measure(fleet, requests, progress);
+                            case "slots" -> slots(fleet);
+                            case "move" -> move(fleet);
                             default -> throw new IllegalArgumentException("'" + part + "' is not a known part");
                         });
             }
         }
-        report.publish(out, spec.commandLine().getOut());
+        report.publish(out, output());
         return 0;
     }
 
-    private static String text(String format, @Nullable Object... values) {
-        return String.format(Locale.ROOT, format, values);
+    private ResultTable failover(Fleet fleet) throws IOException, InterruptedException {
+        LocalCluster cairn = new LocalCluster(fleet, small("cairn"), 3, 6);
+        return failover("six nodes", "cairn", cairn, "redis", new LocalCluster(fleet, Product.peer(null), 3, 6));
     }
 
-    private ResultTable failover(Scratch scratch) throws IOException, InterruptedException {
-        try (LocalCluster cairn = new LocalCluster(true, scratch);
-                LocalCluster redis = new LocalCluster(false, scratch)) {
-            return failover("six nodes", "cairn", cairn, "redis", redis);
-        }
+    private static Product small(String name) {
+        return Product.cairn(name).with("--memory-budget", "384mb");
     }
 
-    private ResultTable synchronousFailover(Scratch scratch) throws IOException, InterruptedException {
-        try (LocalCluster asynchronous = new LocalCluster(0, scratch);
-                LocalCluster synchronous = new LocalCluster(1, scratch)) {
-            return failover("min-replicas-to-ack", "0", asynchronous, "1", synchronous);
-        }
+    /** The first shard has a second replica, which it needs to accept synchronous writes after a failover. */
+    private ResultTable synchronousFailover(Fleet fleet) throws IOException, InterruptedException {
+        LocalCluster asynchronous = new LocalCluster(fleet, small("n0").with("--min-replicas-to-ack", "0"), 3, 7);
+        LocalCluster synchronous = new LocalCluster(fleet, small("n1").with("--min-replicas-to-ack", "1"), 3, 7);
+        return failover("min-replicas-to-ack", "0", asynchronous, "1", synchronous);
     }
 
     /** Alternates between two clusters, so that both run under the same conditions. */
@@ -134,56 +125,37 @@ public final class ClusterCommand implements Callable<Integer> {
         }
         ResultTable table = new ResultTable(
                 "From kill -9 of a primary to a write on its successor, ms", heading, "median", "min", "max");
-        row(table, name, Spread.of(millis));
-        row(table, otherName, Spread.of(otherMillis));
+        table.row(name, Spread.of(millis).cells("%.0f"));
+        table.row(otherName, Spread.of(otherMillis).cells("%.0f"));
         return table;
     }
 
-    private static void row(ResultTable table, String name, Spread spread) {
-        table.row(name, text("%.0f", spread.median()), text("%.0f", spread.min()), text("%.0f", spread.max()));
-    }
-
-    private ResultTable cost(Scratch scratch) throws IOException, InterruptedException {
+    private ResultTable cost(Fleet fleet) throws IOException, InterruptedException {
         ResultTable table = new ResultTable(
                 "Cairn, pipelines of " + PIPELINE, "", "requests/s", "in a cluster", "CPU us/request", "in a cluster");
-        try (ServerProcess standalone = LocalCluster.start(true, "alone", scratch, "--cluster-enabled", "no");
-                ServerProcess node = LocalCluster.start(true, "node", scratch)) {
-            LocalCluster.cluster(node, "ADDSLOTSRANGE", "0", "16383");
-            LocalCluster.await(
-                    "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
-            RedisBenchmark benchmark = new RedisBenchmark(requests, 50, 1_000_000, 100);
-            for (String test : List.of("set", "get")) {
-                List<ServerProcess> servers = List.of(standalone, node);
-                double[][] rates = new double[2][5];
-                double[][] micros = new double[2][5];
-                for (int round = 0; round < rates[0].length; round++) {
-                    for (int i = 0; i < 2; i++) {
-                        ServerProcess server = servers.get(i);
-                        long before = server.cpuNanos();
-                        rates[i][round] = benchmark
-                                .run(
-                                        "127.0.0.1",
-                                        server.port(),
-                                        test,
-                                        PIPELINE,
-                                        rate -> progress.status(test + " " + rate))
-                                .requestsPerSecond();
-                        micros[i][round] = (server.cpuNanos() - before) / 1e3 / requests;
-                    }
-                }
-                table.row(
-                        test.toUpperCase(Locale.ROOT),
-                        text("%,.0f", Spread.of(rates[0]).median()),
-                        text("%,.0f", Spread.of(rates[1]).median()),
-                        text("%.2f", Spread.of(micros[0]).median()),
-                        text("%.2f", Spread.of(micros[1]).median()));
-            }
+        List<ServerProcess> servers = List.of(
+                fleet.start(Product.cairn("alone")), new LocalCluster(fleet, Product.cairn("node"), 1, 1).node(0));
+        RedisBenchmark benchmark = new RedisBenchmark(requests, 50, 1_000_000, 100);
+        record Run(double perSecond, double cpuMicros) {}
+        for (String test : List.of("set", "get")) {
+            List<List<Run>> runs = Turn.rotate(servers, 5, (server, round) -> {
+                long before = server.cpuNanos();
+                RedisBenchmark.Outcome outcome = benchmark.run(
+                        "127.0.0.1", server.port(), test, PIPELINE, rate -> progress.status(test + " " + rate));
+                return new Run(outcome.requestsPerSecond(), (server.cpuNanos() - before) / 1e3 / requests);
+            });
+            table.row(
+                    test.toUpperCase(Locale.ROOT),
+                    Spread.of(runs.get(0), Run::perSecond).cell("%,.0f"),
+                    Spread.of(runs.get(1), Run::perSecond).cell("%,.0f"),
+                    Spread.of(runs.get(0), Run::cpuMicros).cell("%.2f"),
+                    Spread.of(runs.get(1), Run::cpuMicros).cell("%.2f"));
         }
         return table;
     }
 
     /** Migrates slots back and forth, alternating between a Cairn pair and a Valkey pair. */
-    private ResultTable slots(Scratch scratch) throws IOException, InterruptedException {
+    private ResultTable slots(Fleet fleet) throws IOException, InterruptedException {
         ResultTable table = new ResultTable(
                 "Atomic slot migration",
                 "",
@@ -193,19 +165,20 @@ public final class ClusterCommand implements Callable<Integer> {
                 "CPU seconds",
                 "max latency, migrated slots",
                 "other slots");
-        try (MigrationPair cairn = new MigrationPair("cairn-slots", "", scratch);
-                MigrationPair valkey = new MigrationPair("valkey-slots", Program.peer("valkey-9.1"), scratch)) {
-            progress.status("writing " + keys + " keys to each");
-            cairn.fill(keys);
-            valkey.fill(keys);
-            int slots = MigrationPair.SLOTS;
-            inTurns(table, text("%,d keys in %,d slots", keys, slots), cairn, valkey, 0, slots - 1, moves);
-            inTurns(table, text("%,d empty slots", slots), cairn, valkey, slots, 2 * slots - 1, moves);
-            progress.status("writing a hash of " + megabytes + " MB to each");
-            cairn.fill(2 * slots, megabytes);
-            valkey.fill(2 * slots, megabytes);
-            inTurns(table, text("a hash of %,d MB", megabytes), cairn, valkey, 2 * slots, 2 * slots, 2);
-        }
+        MigrationPair cairn = new MigrationPair(fleet, Product.cairn("cairn"));
+        MigrationPair valkey =
+                new MigrationPair(fleet, Product.peer("valkey-9.1").named("valkey"));
+        progress.status("writing " + keys + " keys to each");
+        cairn.fill(keys);
+        valkey.fill(keys);
+        int slots = MigrationPair.SLOTS;
+        inTurns(table, text("%,d keys in %,d slots", keys, slots), cairn, valkey, 0, slots - 1, moves);
+        inTurns(table, text("%,d empty slots", slots), cairn, valkey, slots, 2 * slots - 1, moves);
+        progress.status("writing a hash of " + megabytes + " MB to each");
+        cairn.fill(2 * slots, megabytes);
+        valkey.fill(2 * slots, megabytes);
+        inTurns(table, text("a hash of %,d MB", megabytes), cairn, valkey, 2 * slots, 2 * slots, 2);
+
         return table;
     }
 
@@ -224,41 +197,26 @@ public final class ClusterCommand implements Callable<Integer> {
     }
 
     private static void row(ResultTable table, String name, List<MigrationPair.Outcome> moves) {
-        Spread seconds =
-                Spread.of(moves.stream().map(MigrationPair.Outcome::seconds).toList());
+        Spread seconds = Spread.of(moves, MigrationPair.Outcome::seconds);
         table.row(
                 name,
-                text("%.2f", seconds.median()),
-                text("%.2f", seconds.min()),
-                text("%.2f", seconds.max()),
-                text(
-                        "%.2f",
-                        Spread.of(moves.stream()
-                                        .map(MigrationPair.Outcome::cpuSeconds)
-                                        .toList())
-                                .median()),
+                seconds.cells("%.2f"),
+                Spread.of(moves, MigrationPair.Outcome::cpuSeconds).cell("%.2f"),
                 text(
                         "%.0f ms",
-                        moves.stream()
-                                .mapToDouble(MigrationPair.Outcome::movedMillis)
-                                .max()
-                                .orElse(0)),
+                        Spread.of(moves, MigrationPair.Outcome::movedMillis).max()),
                 text(
                         "%.0f ms",
-                        moves.stream()
-                                .mapToDouble(MigrationPair.Outcome::otherMillis)
-                                .max()
-                                .orElse(0)));
+                        Spread.of(moves, MigrationPair.Outcome::otherMillis).max()));
     }
 
-    private ResultTable move(Scratch scratch) throws IOException, InterruptedException {
-        MigrationPair.KeyOutcome outcome;
-        try (MigrationPair pair = new MigrationPair("cairn-move", "", scratch)) {
-            progress.status("filling a hash of " + megabytes + " MB");
-            pair.fill(0, megabytes);
-            progress.status("migrating the hash");
-            outcome = pair.moveHash(0);
-        }
+    private ResultTable move(Fleet fleet) throws IOException, InterruptedException {
+        MigrationPair pair = new MigrationPair(fleet, Product.cairn("cairn"));
+        progress.status("filling a hash of " + megabytes + " MB");
+        pair.fill(0, megabytes);
+        progress.status("migrating the hash");
+        MigrationPair.KeyOutcome outcome = pair.moveHash(0);
+
         return new ResultTable(
                         "MIGRATE of a large hash", "MB", "seconds", "max latency, source", "target", "before migration")
                 .row(

@@ -1,5 +1,7 @@
 package io.cairn.bench.cluster;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+
 import io.cairn.bench.process.Endpoint;
 import java.io.IOException;
 import java.util.HashSet;
@@ -46,7 +48,7 @@ final class FailoverWriter {
 
     private void writeWhile(Endpoint endpoint, BooleanSupplier condition) throws IOException, InterruptedException {
         long started = System.nanoTime();
-        BooleanSupplier hasTime = () -> System.nanoTime() - started < LocalCluster.TIMEOUT_NANOS;
+        BooleanSupplier hasTime = () -> secondsSince(started) < LocalCluster.POLL.seconds();
         JedisException lastError = null;
         while (condition.getAsBoolean()) {
             if (!hasTime.getAsBoolean()) {

@@ -4,7 +4,10 @@ import io.cairn.bench.load.Distribution;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.load.Mix;
 import io.cairn.bench.load.Requests;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Endpoint;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
@@ -12,15 +15,11 @@ import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench group}: the write rate of a standalone group, and its pause at a failover.
@@ -30,16 +29,12 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "group",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         showDefaultValues = true,
         description = "Measures the write rate of a standalone group of three nodes, and its pause at a failover.")
-public final class GroupCommand implements Callable<Integer> {
+public final class GroupCommand extends Benchmark {
     private static final int CLIENTS = 50;
     private static final int PIPELINE = 16;
     private static final int VALUE_BYTES = 100;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--keys", description = "The number of keys that are written.")
     private int keys = 100_000;
@@ -62,13 +57,10 @@ public final class GroupCommand implements Callable<Integer> {
     /** Runs the rounds. The exit status is 1 if an acknowledged write was lost. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (keys < 1 || seconds < 1 || rounds < 1) {
-            throw new ParameterException(spec.commandLine(), "--keys, --seconds and --rounds must be at least 1");
-        }
-        try (Scratch scratch = Scratch.create();
-                LocalGroup group = new LocalGroup()) {
-            group.start(scratch, "--cluster-node-timeout", Integer.toString(nodeTimeoutMillis));
-            write(group.awaitPrimary(), CLIENTS, PIPELINE, warmupSeconds);
+        require(keys >= 1 && seconds >= 1 && rounds >= 1, "--keys, --seconds and --rounds must be at least 1");
+        try (Fleet fleet = new Fleet()) {
+            LocalGroup group = LocalGroup.start(fleet, "--cluster-node-timeout", Integer.toString(nodeTimeoutMillis));
+            write(group.endpoint(group.awaitInSync()), CLIENTS, PIPELINE, warmupSeconds);
             measureWrites(group, "50 clients, P=16", CLIENTS, PIPELINE);
             measureWrites(group, "50 clients, P=1", CLIENTS, 1);
             measureWrites(group, "1 client, P=1", 1, 1);
@@ -78,19 +70,18 @@ public final class GroupCommand implements Callable<Integer> {
         }
     }
 
-    private Load.Outcome write(LocalGroup.Member primary, int clients, int pipeline, int duration) throws IOException {
+    private Load.Outcome write(Endpoint primary, int clients, int pipeline, int duration) throws IOException {
         Requests requests = new Requests(Mix.WRITE, Distribution.UNIFORM, keys, VALUE_BYTES, System.nanoTime());
-        return new Load(requests, pipeline, 0)
-                .run("127.0.0.1", primary.primaryPort().port(), clients, duration);
+        return new Load(requests, pipeline, 0).run("127.0.0.1", primary.port(), clients, duration);
     }
 
     private void measureWrites(LocalGroup group, String workload, int clients, int pipeline)
             throws IOException, InterruptedException {
-        LocalGroup.Member primary = group.awaitPrimary();
+        ServerProcess primary = group.awaitInSync();
         List<Double> rates = new ArrayList<>();
         Histogram micros = new Histogram(3);
         for (int round = 0; round < rounds; round++) {
-            Load.Outcome outcome = write(primary, clients, pipeline, seconds);
+            Load.Outcome outcome = write(group.endpoint(primary), clients, pipeline, seconds);
             rates.add(outcome.perSecond());
             micros.add(outcome.micros());
         }
@@ -105,12 +96,12 @@ public final class GroupCommand implements Callable<Integer> {
         FailoverWriter writer = new FailoverWriter(name);
         List<Double> pauses = new ArrayList<>();
         for (int round = 0; round < rounds; round++) {
-            LocalGroup.Member primary = group.awaitPrimary();
-            ProcessHandle process = ProcessHandle.of(primary.server().pid()).orElseThrow();
-            pauses.add(writer.pause(group.others(primary).get(0).primaryPort(), process, signal));
-            primary.server().start();
+            ServerProcess primary = group.awaitInSync();
+            ProcessHandle process = ProcessHandle.of(primary.pid()).orElseThrow();
+            pauses.add(writer.pause(group.endpoint(group.others(primary).get(0)), process, signal));
+            primary.start();
         }
-        int lost = writer.lost(group.awaitPrimary().primaryPort());
+        int lost = writer.lost(group.endpoint(group.awaitInSync()));
         report(name, FigureFile.SECONDS, Spread.of(pauses));
         report(name, FigureFile.ACKNOWLEDGED, Spread.of(writer.acknowledged()));
         report(name, FigureFile.LOST, Spread.of(lost));
@@ -119,7 +110,7 @@ public final class GroupCommand implements Callable<Integer> {
 
     private void report(String workload, String quantity, Spread value) {
         figures.add(workload, "cairn", quantity, value);
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = output();
         out.printf(Locale.ROOT, "%-16s | %-19s | %s%n", workload, quantity, value.text());
         out.flush();
     }

@@ -1,90 +1,111 @@
 package io.cairn.bench.cluster;
 
 import io.cairn.bench.process.Endpoint;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Poll;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.server.cli.Cairn;
-import io.cairn.server.tool.Console;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
-import redis.clients.jedis.exceptions.JedisException;
+import java.util.function.Predicate;
 
 /**
- * A standalone group of three nodes, each with a primary port. Closing it kills the nodes.
+ * Three nodes that elect their primary, as a standalone group or as the only shard of a cluster.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class LocalGroup implements AutoCloseable {
-    private static final long POLL_MILLIS = 100;
+public final class LocalGroup {
+    private static final Poll POLL = new Poll(180, 100);
 
-    private final List<Member> members = new ArrayList<>();
+    private final Product product;
+    private final String mode;
+    private final Map<ServerProcess, Endpoint> endpoints = new LinkedHashMap<>();
 
-    record Member(ServerProcess server, Endpoint primaryPort) {}
+    /**
+     * Prepares the nodes, each with a memory limit in MiB unless that is 0.
+     *
+     * @param mode {@code group} or {@code cluster}
+     */
+    public LocalGroup(Fleet fleet, Product product, String mode, long megabytes)
+            throws IOException, InterruptedException {
+        this.product = product;
+        this.mode = mode;
+        boolean isGroup = mode.equals("group");
+        for (String name : List.of("a", "b", "c")) {
+            int primaryPort = ServerProcess.freePort();
+            Product member = product.named(name)
+                    .with(
+                            "--" + mode + "-enabled",
+                            "yes",
+                            "--cluster-port",
+                            Integer.toString(ServerProcess.freePort()));
+            ServerProcess node = fleet.add(
+                    isGroup ? member.with("--primary-port", Integer.toString(primaryPort)) : member, megabytes);
+            endpoints.put(node, new Endpoint("127.0.0.1", isGroup ? primaryPort : node.port()));
+        }
+    }
+
+    /** Starts a standalone group of this checkout. */
+    static LocalGroup start(Fleet fleet, String... directives) throws IOException, InterruptedException {
+        Product product = Product.cairn("cairn").with("--memory-budget", "1gb").with(directives);
+        LocalGroup group = new LocalGroup(fleet, product, "group", 0);
+        group.create();
+        return group;
+    }
 
     /** Starts the nodes, and makes the first one the primary. */
-    void start(Scratch scratch, String... directives) throws IOException, InterruptedException {
-        List<String> create = new ArrayList<>(List.of("group", "create"));
-        for (String name : List.of("group-a", "group-b", "group-c")) {
-            int primaryPort = ServerProcess.freePort();
-            List<String> all = new ArrayList<>(List.of("--group-enabled", "yes", "--memory-budget", "1gb"));
-            Collections.addAll(all, "--cluster-port", Integer.toString(ServerProcess.freePort()));
-            Collections.addAll(all, "--primary-port", Integer.toString(primaryPort));
-            Collections.addAll(all, directives);
-            ServerProcess server = ServerProcess.cairn(
-                    name,
-                    Scratch.root(),
-                    scratch.directory(name),
-                    ServerProcess.freePort(),
-                    all.toArray(String[]::new));
-            members.add(new Member(server, new Endpoint("127.0.0.1", primaryPort)));
-            server.start();
-            create.add("127.0.0.1:" + server.port());
+    public void create() throws IOException, InterruptedException {
+        List<String> create = new ArrayList<>(List.of(mode, "create"));
+        for (ServerProcess node : nodes()) {
+            node.start();
+            create.add("127.0.0.1:" + node.port());
         }
-        ByteArrayOutputStream output = new ByteArrayOutputStream();
-        if (Cairn.run(Console.of("cairn", output, output), create.toArray(String[]::new)) != 0) {
-            throw new IOException(output.toString(StandardCharsets.UTF_8));
-        }
+        product.tool(create.toArray()).orThrow();
     }
 
-    /** Waits until both replicas count for a primary and have applied its writes, and returns that primary. */
-    Member awaitPrimary() throws IOException, InterruptedException {
-        for (long started = System.nanoTime();
-                System.nanoTime() - started < LocalCluster.TIMEOUT_NANOS;
-                Thread.sleep(POLL_MILLIS)) {
-            for (Member member : members) {
-                if (isFollowed(member)) {
-                    return member;
-                }
-            }
-        }
-        throw new IOException("timed out waiting for a primary with two replicas in sync");
+    public List<ServerProcess> nodes() {
+        return List.copyOf(endpoints.keySet());
     }
 
-    private boolean isFollowed(Member primary) {
-        try {
-            long written = number(primary, "master_repl_offset");
-            return number(primary, "counting_replicas") == 2
-                    && others(primary).stream().allMatch(replica -> number(replica, "slave_repl_offset") >= written);
-        } catch (JedisException e) {
-            return false; // A node is changing its role.
-        }
+    public List<ServerProcess> others(ServerProcess node) {
+        return nodes().stream().filter(other -> !other.equals(node)).toList();
     }
 
-    private static long number(Member member, String field) {
-        return Long.parseLong(Objects.requireNonNullElse(member.server().info("replication", field), "-1"));
+    /** Returns the address for clients. In a group it is the primary port, so a replica relays. */
+    public Endpoint endpoint(ServerProcess node) {
+        return Objects.requireNonNull(endpoints.get(node));
     }
 
-    List<Member> others(Member member) {
-        return members.stream().filter(other -> !other.equals(member)).toList();
+    public static boolean isPrimary(ServerProcess node) {
+        return "master".equals(node.info("replication", "role"));
     }
 
-    @Override
-    public void close() {
-        members.forEach(member -> member.server().close());
+    /** Waits for a primary for which both replicas count. */
+    public ServerProcess awaitPrimary() throws IOException, InterruptedException {
+        return awaitPrimary("a primary with two replicas", node -> true);
+    }
+
+    /** Also waits until they have applied its writes. */
+    ServerProcess awaitInSync() throws IOException, InterruptedException {
+        return awaitPrimary("a primary with two replicas in sync", primary -> {
+            long written = primary.offset();
+            return others(primary).stream().allMatch(replica -> replica.applied() >= written);
+        });
+    }
+
+    private ServerProcess awaitPrimary(String what, Predicate<ServerProcess> condition)
+            throws IOException, InterruptedException {
+        Predicate<ServerProcess> leads =
+                node -> isPrimary(node) && node.number("replication", "counting_replicas") == 2 && condition.test(node);
+        List<ServerProcess> found = new ArrayList<>();
+        POLL.await(
+                what,
+                Poll.whenAnswered(
+                        () -> found.addAll(nodes().stream().filter(leads).toList())));
+        return found.get(0);
     }
 }

@@ -1,10 +1,14 @@
 package io.cairn.bench.cluster;
 
-import io.cairn.bench.process.Scratch;
+import static io.cairn.bench.process.Poll.secondsSince;
+
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.engine.keyspace.KeySlot;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
@@ -22,7 +26,7 @@ import redis.clients.jedis.params.MigrateParams;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class MigrationPair implements AutoCloseable {
+final class MigrationPair {
     /** The number of slots with keys. The same number of empty slots follows them. */
     static final int SLOTS = 1_000;
 
@@ -54,22 +58,10 @@ final class MigrationPair implements AutoCloseable {
     private final String[] ids = new String[2];
     private final String[] tags = new String[HALF];
 
-    /**
-     * @param program the executable of a Valkey server; empty for Cairn
-     */
-    MigrationPair(String name, String program, Scratch scratch) throws IOException, InterruptedException {
-        for (int i = 0; i < 2; i++) {
-            nodes[i] = LocalCluster.start(program, name + "-" + i, scratch);
-            LocalCluster.cluster(nodes[i], "SET-CONFIG-EPOCH", Integer.toString(i + 1));
-            LocalCluster.cluster(
-                    nodes[i], "ADDSLOTSRANGE", Integer.toString(i * HALF), Integer.toString((i + 1) * HALF - 1));
-            ids[i] = LocalCluster.cluster(nodes[i], "MYID");
-        }
-        LocalCluster.meet(List.of(nodes));
-        for (ServerProcess node : nodes) {
-            LocalCluster.await(
-                    "cluster_state:ok", () -> LocalCluster.cluster(node, "INFO").contains("cluster_state:ok"));
-        }
+    MigrationPair(Fleet fleet, Product product) throws IOException, InterruptedException {
+        LocalCluster cluster = new LocalCluster(fleet, product, 2, 2);
+        Arrays.setAll(nodes, cluster::node);
+        Arrays.setAll(ids, i -> nodes[i].call("CLUSTER", "MYID"));
         for (int i = 0, left = HALF; left > 0; i++) {
             int slot = KeySlot.of(Integer.toString(i).getBytes(StandardCharsets.US_ASCII));
             if (slot < HALF && tags[slot] == null) {
@@ -119,20 +111,20 @@ final class MigrationPair implements AutoCloseable {
         List.of(here, there).forEach(Thread::start);
         Thread.sleep(REST_MILLIS);
         double restMillis = Math.max(here.forget(), there.forget());
-        LocalCluster.cluster(nodes[1], "SETSLOT", Integer.toString(slot), "IMPORTING", ids[0]);
-        LocalCluster.cluster(nodes[0], "SETSLOT", Integer.toString(slot), "MIGRATING", ids[1]);
+        nodes[1].call("CLUSTER", "SETSLOT", slot, "IMPORTING", ids[0]);
+        nodes[0].call("CLUSTER", "SETSLOT", slot, "MIGRATING", ids[1]);
         long started = System.nanoTime();
         try (Jedis jedis = nodes[0].client()) {
             jedis.getConnection().setTimeoutInfinite();
             jedis.migrate("127.0.0.1", nodes[1].port(), 60_000, MigrateParams.migrateParams(), tags[slot] + "hash");
         }
-        return new KeyOutcome((System.nanoTime() - started) / 1e9, here.end(), there.end(), restMillis);
+        return new KeyOutcome(secondsSince(started), here.end(), there.end(), restMillis);
     }
 
     /** Migrates slots in either direction, once the target has deleted their keys from the previous migration. */
     Outcome move(boolean isBack, int first, int last) throws IOException, InterruptedException {
         int from = isBack ? 1 : 0;
-        LocalCluster.await("an empty target", () -> areEmpty(nodes[1 - from], first, last));
+        LocalCluster.POLL.await("an empty target", () -> areEmpty(nodes[1 - from], first, last));
         Client moved = new Client(tags[first] + "counter", from);
         Client other = new Client(tags[HALF - 1], 0);
         Client third = new Client("a", 1); // Its slot stays on the second node.
@@ -142,18 +134,11 @@ final class MigrationPair implements AutoCloseable {
         clients.forEach(Client::forget); // Excludes the connection setup.
         long cpuNanos = cpuNanos();
         long started = System.nanoTime();
-        LocalCluster.cluster(
-                nodes[from],
-                "MIGRATESLOTS",
-                "SLOTSRANGE",
-                Integer.toString(first),
-                Integer.toString(last),
-                "NODE",
-                ids[1 - from]);
+        nodes[from].call("CLUSTER", "MIGRATESLOTS", "SLOTSRANGE", first, last, "NODE", ids[1 - from]);
         for (ServerProcess node : nodes) {
-            LocalCluster.await("the slot migration, see " + node.log(), () -> hasMoved(node));
+            LocalCluster.POLL.await("the slot migration, see " + node.log(), () -> hasMoved(node));
         }
-        double seconds = (System.nanoTime() - started) / 1e9;
+        double seconds = secondsSince(started);
         double cpuSeconds = (cpuNanos() - cpuNanos) / 1e9;
         TimeUnit.MILLISECONDS.sleep(500);
         return new Outcome(seconds, cpuSeconds, moved.end(), Math.max(other.end(), third.end()));
@@ -240,13 +225,6 @@ final class MigrationPair implements AutoCloseable {
             isOver = true;
             join();
             return longestMillis;
-        }
-    }
-
-    @Override
-    public void close() {
-        for (ServerProcess node : nodes) {
-            node.close();
         }
     }
 }

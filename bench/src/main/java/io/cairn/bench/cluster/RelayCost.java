@@ -1,7 +1,10 @@
 package io.cairn.bench.cluster;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.RedisBenchmark;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -19,36 +22,34 @@ final class RelayCost {
 
     private RelayCost() {}
 
-    static ResultTable measure(Scratch scratch, int requests, ProgressOutput progress)
+    static ResultTable measure(Fleet fleet, int requests, ProgressOutput progress)
             throws IOException, InterruptedException {
-        try (LocalGroup group = new LocalGroup()) {
-            group.start(scratch);
-            LocalGroup.Member primary = group.awaitPrimary();
-            int[] ports = {
-                primary.primaryPort().port(),
-                group.others(primary).get(0).primaryPort().port()
-            };
-            ResultTable table =
-                    new ResultTable("The primary port of a standalone group", "", "direct", "relayed", "difference");
-            for (String test : List.of("set", "get")) {
-                int count = Math.max(1, requests / (test.equals("set") ? 20 : 4));
-                double[][] rates = rates(new RedisBenchmark(count, 50, KEYS, 100), ports, test, 16, progress);
-                Spread ratio = perRound(round -> rates[1][round] / rates[0][round]);
-                table.row(
-                        test.toUpperCase(Locale.ROOT) + ", 50 clients, pipelines of 16, requests/s",
-                        text("%,.0f", Spread.of(rates[0]).median()),
-                        text("%,.0f", Spread.of(rates[1]).median()),
-                        text("x %.2f (%.2f to %.2f)", ratio.median(), ratio.min(), ratio.max()));
-            }
-            RedisBenchmark one = new RedisBenchmark(Math.max(1, requests / 250), 1, KEYS, 100);
-            double[][] rates = rates(one, ports, "get", 1, progress);
-            Spread added = perRound(round -> 1e6 / rates[1][round] - 1e6 / rates[0][round]);
-            return table.row(
-                    "GET, one client, us per request",
-                    text("%.0f", 1e6 / Spread.of(rates[0]).median()),
-                    text("%.0f", 1e6 / Spread.of(rates[1]).median()),
-                    text("%+.0f (%+.0f to %+.0f)", added.median(), added.min(), added.max()));
+        LocalGroup group = LocalGroup.start(fleet);
+        ServerProcess primary = group.awaitInSync();
+        int[] ports = {
+            group.endpoint(primary).port(),
+            group.endpoint(group.others(primary).get(0)).port()
+        };
+        ResultTable table =
+                new ResultTable("The primary port of a standalone group", "", "direct", "relayed", "difference");
+        for (String test : List.of("set", "get")) {
+            int count = Math.max(1, requests / (test.equals("set") ? 20 : 4));
+            double[][] rates = rates(new RedisBenchmark(count, 50, KEYS, 100), ports, test, 16, progress);
+            Spread ratio = perRound(round -> rates[1][round] / rates[0][round]);
+            table.row(
+                    test.toUpperCase(Locale.ROOT) + ", 50 clients, pipelines of 16, requests/s",
+                    Spread.of(rates[0]).cell("%,.0f"),
+                    Spread.of(rates[1]).cell("%,.0f"),
+                    text("x %.2f (%.2f to %.2f)", ratio.median(), ratio.min(), ratio.max()));
         }
+        RedisBenchmark one = new RedisBenchmark(Math.max(1, requests / 250), 1, KEYS, 100);
+        double[][] rates = rates(one, ports, "get", 1, progress);
+        Spread added = perRound(round -> 1e6 / rates[1][round] - 1e6 / rates[0][round]);
+        return table.row(
+                "GET, one client, us per request",
+                text("%.0f", 1e6 / Spread.of(rates[0]).median()),
+                text("%.0f", 1e6 / Spread.of(rates[1]).median()),
+                text("%+.0f (%+.0f to %+.0f)", added.median(), added.min(), added.max()));
     }
 
     private static Spread perRound(IntToDoubleFunction result) {
@@ -68,9 +69,5 @@ final class RelayCost {
             }
         }
         return rates;
-    }
-
-    private static String text(String format, Object... values) {
-        return String.format(Locale.ROOT, format, values);
     }
 }

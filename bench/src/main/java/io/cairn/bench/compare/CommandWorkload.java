@@ -1,5 +1,7 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.CollectionFiller;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Contender;
@@ -44,7 +46,7 @@ record CommandWorkload(Setup setup, String test, int pipeline, long elements) im
     @Override
     public String name() {
         String name = test.toUpperCase(Locale.ROOT) + (isSingleRequest() ? "" : " P=" + pipeline);
-        return elements == 0 ? name : String.format(Locale.ROOT, "%s %,d", name, elements);
+        return elements == 0 ? name : text("%s %,d", name, elements);
     }
 
     private ElementTest elementTest() {

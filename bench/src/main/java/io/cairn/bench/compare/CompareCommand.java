@@ -1,13 +1,15 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.Distribution;
 import io.cairn.bench.load.Mix;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.Contender;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.FigureFile;
-import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,15 +17,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -34,11 +32,8 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "compare",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Compares servers under the same workloads. They hold the same data and take turns.")
-public final class CompareCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+public final class CompareCommand extends Benchmark {
 
     @Mixin
     private Servers servers = new Servers();
@@ -155,8 +150,6 @@ public final class CompareCommand implements Callable<Integer> {
     @Mixin
     private FigureFile figures = new FigureFile();
 
-    private final ProgressOutput progress = ProgressOutput.standard();
-
     /** Runs the comparison. */
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -169,9 +162,8 @@ public final class CompareCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), String.valueOf(e.getMessage()), e);
         }
         Report report = describe(workloads);
-        try (Scratch scratch = Scratch.create();
-                Servers started = servers) {
-            List<Contender> contenders = started.start(scratch, report);
+        try (Fleet fleet = new Fleet()) {
+            List<Contender> contenders = servers.start(fleet, report);
             if (scans || workloads.stream().anyMatch(CompareCommand::needsKeys)) {
                 load(contenders, report);
             }
@@ -188,7 +180,7 @@ public final class CompareCommand implements Callable<Integer> {
                 Files.writeString(chart, ComparisonChart.draw(names, all));
             }
         }
-        report.publish(out, spec.commandLine().getOut());
+        report.publish(out, output());
         return 0;
     }
 
@@ -273,7 +265,7 @@ public final class CompareCommand implements Callable<Integer> {
         List<Contender> empty = contenders.stream()
                 .filter(contender -> !areLoaded || contender.process() != null)
                 .toList();
-        report.fact("preloaded keys", String.format(Locale.ROOT, "%,d", keys));
+        report.fact("preloaded keys", text("%,d", keys));
         report.table(
                 measure(new Keys.Loading(new Keys(keys, size)), empty, 0, 1).table());
         if (scans) {
@@ -308,8 +300,7 @@ public final class CompareCommand implements Callable<Integer> {
                 if (round > 0) {
                     results.add(contender.name(), sample);
                 }
-                progress.line(String.format(
-                        Locale.ROOT,
+                progress.line(text(
                         "%-10s %-28s %-12s %10s/s",
                         round > 0 ? "round " + round + "/" + reported : "warm-up",
                         workload.name(),

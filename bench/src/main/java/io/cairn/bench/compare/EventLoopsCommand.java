@@ -1,14 +1,18 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.load.Background;
 import io.cairn.bench.load.Distribution;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.load.Mix;
 import io.cairn.bench.load.Requests;
+import io.cairn.bench.process.Fleet;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -16,16 +20,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench event-loops}: the throughput of SET and GET against the number of event loops.
@@ -35,9 +32,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "event-loops",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Draws the throughput of SET and GET against the number of event loops (io-threads).")
-public final class EventLoopsCommand implements Callable<Integer> {
+public final class EventLoopsCommand extends Benchmark {
     private static final int LOOPS_MAX = 64;
 
     private static final int LOOPS_PER_CLIENT_THREAD = 2;
@@ -57,9 +53,6 @@ public final class EventLoopsCommand implements Callable<Integer> {
     private record Point(Request request, int loops, Spread perSecond, double cpuMicros, double cpus) {}
 
     private record Round(long requests, double perSecond) {}
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--loops",
@@ -103,7 +96,6 @@ public final class EventLoopsCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
     private long seed;
 
     static List<Integer> defaultLoops(int processors) {
@@ -120,9 +112,9 @@ public final class EventLoopsCommand implements Callable<Integer> {
         Mode chosen = validatedMode();
         List<Point> points = new ArrayList<>();
         for (int count : loops) {
-            try (Scratch scratch = Scratch.create();
-                    ServerProcess server = chosen.server("cairn", Scratch.root(), scratch.directory("cairn"))) {
-                server.start("--io-threads", Integer.toString(count));
+            try (Fleet fleet = new Fleet()) {
+                ServerProcess server =
+                        fleet.start(chosen.product(Scratch.root()).with("--io-threads", Integer.toString(count)));
                 new KeyLoader(valueBytes, 1).load("127.0.0.1", server.port(), 0, keys);
                 for (Request request : Request.values()) {
                     progress.status(request + " with io-threads " + count);
@@ -130,21 +122,18 @@ public final class EventLoopsCommand implements Callable<Integer> {
                 }
             }
         }
-        report(points).publish(out, spec.commandLine().getOut());
+        report(points).publish(out, output());
         return 0;
     }
 
     private Mode validatedMode() {
-        if (loops.stream().anyMatch(count -> count < 1 || count > LOOPS_MAX)) {
-            throw new ParameterException(spec.commandLine(), "--loops must be between 1 and " + LOOPS_MAX);
-        }
-        if (keys < 1 || clientsPerLoop < 1 || pipeline < 1 || rounds < 1 || seconds <= 0) {
-            throw new ParameterException(
-                    spec.commandLine(), "--keys, --clients, --pipeline, --rounds and --seconds must be positive");
-        }
-        if (!List.of("disk", "memory-wal", "memory").contains(mode)) {
-            throw new ParameterException(spec.commandLine(), "--mode must be disk, memory-wal or memory");
-        }
+        require(
+                loops.stream().noneMatch(count -> count < 1 || count > LOOPS_MAX),
+                "--loops must be between 1 and " + LOOPS_MAX);
+        require(
+                keys >= 1 && clientsPerLoop >= 1 && pipeline >= 1 && rounds >= 1 && seconds > 0,
+                "--keys, --clients, --pipeline, --rounds and --seconds must be positive");
+        require(List.of("disk", "memory-wal", "memory").contains(mode), "--mode must be disk, memory-wal or memory");
         return Mode.of(mode);
     }
 
@@ -168,22 +157,19 @@ public final class EventLoopsCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         int threads = (count + LOOPS_PER_CLIENT_THREAD - 1) / LOOPS_PER_CLIENT_THREAD;
         int connections = Math.max(1, clientsPerLoop * count / threads);
-        List<FutureTask<Load.Outcome>> clients = new ArrayList<>();
+        List<Load> loads = new ArrayList<>();
         for (int i = 0; i < threads; i++) {
-            Load load =
-                    new Load(new Requests(request.mix, Distribution.UNIFORM, keys, valueBytes, ++seed), pipeline, 0);
-            clients.add(new FutureTask<>(() -> load.run("127.0.0.1", server.port(), connections, duration)));
+            loads.add(new Load(new Requests(request.mix, Distribution.UNIFORM, keys, valueBytes, ++seed), pipeline, 0));
         }
-        clients.forEach(client -> new Thread(client, "client").start());
+        List<Background<Load.Outcome>> clients = loads.stream()
+                .map(load ->
+                        new Background<>("client", () -> load.run("127.0.0.1", server.port(), connections, duration)))
+                .toList();
         long requests = 0;
         double perSecond = 0;
-        for (FutureTask<Load.Outcome> client : clients) {
-            try {
-                requests += client.get().done();
-                perSecond += client.get().perSecond();
-            } catch (ExecutionException e) {
-                throw new IOException("a client has failed", e.getCause());
-            }
+        for (Background<Load.Outcome> client : clients) {
+            requests += client.result().done();
+            perSecond += client.result().perSecond();
         }
         return new Round(requests, perSecond);
     }
@@ -219,9 +205,5 @@ public final class EventLoopsCommand implements Callable<Integer> {
             chart.series(request.name(), series.stream().map(Point::perSecond).toList());
         }
         return report.chart(chart);
-    }
-
-    private static String text(String format, Object... values) {
-        return String.format(Locale.ROOT, format, values);
     }
 }

@@ -1,8 +1,9 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
-import java.util.Locale;
 
 /**
  * A quantity that is measured in each round, and its column in the report.
@@ -55,6 +56,6 @@ enum Figure {
 
     /** Formats a value, which is NaN if it was not measured. */
     String format(double value) {
-        return Double.isNaN(value) ? "-" : String.format(Locale.ROOT, format, value);
+        return Double.isNaN(value) ? "-" : text(format, value);
     }
 }

@@ -1,12 +1,10 @@
 package io.cairn.bench.compare;
 
+import io.cairn.bench.report.Benchmark;
 import java.nio.file.Path;
 import java.util.StringJoiner;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench large}: an alias of {@link CompareCommand} with options of its own.
@@ -16,12 +14,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "large",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         showDefaultValues = true,
         description = "An alias of compare: the latency of one client on a large sorted set, set and stream on disk.")
-public final class LargeCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+public final class LargeCommand extends Benchmark {
 
     @Option(names = "--members", description = "Members of the sorted set; 0 omits it.")
     private long members = 5_000_000;

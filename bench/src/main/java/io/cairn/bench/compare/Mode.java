@@ -1,7 +1,6 @@
 package io.cairn.bench.compare;
 
-import io.cairn.bench.process.Program;
-import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Product;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,15 +19,12 @@ import org.jspecify.annotations.Nullable;
  */
 record Mode(String text, @Nullable String peer, List<String> directives) {
     private static final Pattern PEER = Pattern.compile("(redis|(?:redis|valkey)-[0-9.]+)(-memory)?");
-    private static final List<String> WITH_AOF = List.of(
-            "--appendonly", "yes", "--appendfsync", "everysec", "--auto-aof-rewrite-percentage", "0", "--save", "");
-    private static final List<String> WITHOUT_AOF = List.of("--appendonly", "no", "--save", "");
 
     static Mode of(String name) {
         String text = name.toLowerCase(Locale.ROOT).replace('_', '-');
         Matcher peer = PEER.matcher(text);
         if (peer.matches()) {
-            return new Mode(text, peer.group(1), peer.group(2) == null ? WITH_AOF : WITHOUT_AOF);
+            return new Mode(text, peer.group(1), List.of());
         }
         List<String> directives = switch (text) {
             case "disk" -> List.of("--appendfsync", "everysec");
@@ -43,15 +39,12 @@ record Mode(String text, @Nullable String peer, List<String> directives) {
         return peer == null;
     }
 
-    /** Prepares a server, after downloading it if it is a peer that is missing. */
-    ServerProcess server(String name, Path checkout, Path directory) throws IOException, InterruptedException {
-        int port = ServerProcess.freePort();
-        String[] words = directives.toArray(String[]::new);
+    /** Returns the product, after downloading it if it is a peer that is missing. */
+    Product product(Path checkout) throws IOException, InterruptedException {
         if (peer == null) {
-            return ServerProcess.cairn(name, checkout, directory, port, words);
+            return new Product(text, checkout, null, directives);
         }
-        return peer.equals("redis")
-                ? ServerProcess.redis(name, directory, port, words)
-                : ServerProcess.peer(name, Program.peer(peer), directory, port, words);
+        Product redis = Product.peer(peer.equals("redis") ? null : peer).named(text);
+        return text.endsWith("-memory") ? redis : redis.withAof();
     }
 }

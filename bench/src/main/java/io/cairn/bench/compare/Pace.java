@@ -1,7 +1,8 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import java.util.List;
-import java.util.Locale;
 
 /**
  * The request pacing: closed loop, or a fixed rate regardless of whether the server keeps up.
@@ -49,8 +50,6 @@ record Pace(double perSecond, double share) {
         if (isMax()) {
             return "max";
         }
-        return share > 0
-                ? String.format(Locale.ROOT, "%.0f %%", 100 * share)
-                : String.format(Locale.ROOT, "%,.0f/s", perSecond);
+        return share > 0 ? text("%.0f %%", 100 * share) : text("%,.0f/s", perSecond);
     }
 }

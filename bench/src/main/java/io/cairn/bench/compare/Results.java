@@ -1,5 +1,7 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -8,7 +10,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
@@ -135,6 +136,6 @@ final class Results {
     }
 
     private static String times(double ratio) {
-        return Double.isNaN(ratio) ? "-" : String.format(Locale.ROOT, "%.2f", ratio);
+        return Double.isNaN(ratio) ? "-" : text("%.2f", ratio);
     }
 }

@@ -1,10 +1,11 @@
 package io.cairn.bench.compare;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.process.Contender;
-import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Fleet;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.report.Report;
 import java.io.IOException;
@@ -24,7 +25,7 @@ import picocli.CommandLine.Option;
  *
  * <p><i>Confined to the main thread.</i>
  */
-final class Servers implements AutoCloseable {
+final class Servers {
     @Option(
             names = "--modes",
             split = ",",
@@ -68,8 +69,6 @@ final class Servers implements AutoCloseable {
     private String javaOptions = "";
 
     private final List<Contender> contenders = new ArrayList<>();
-    private final List<ServerProcess> children = new ArrayList<>();
-    private final List<MemoryLimit> limits = new ArrayList<>();
     private @Nullable ServerProcess running;
 
     /**
@@ -89,31 +88,27 @@ final class Servers implements AutoCloseable {
     }
 
     /** Starts the servers, and describes them in the report. */
-    List<Contender> start(Scratch scratch, Report report) throws IOException, InterruptedException {
+    List<Contender> start(Fleet fleet, Report report) throws IOException, InterruptedException {
         boolean hasOneMode = chosenModes().stream().filter(Mode::isCairn).count() == 1;
         for (Mode mode : chosenModes()) {
             if (!mode.isCairn() || !withoutCairn) {
-                start(mode, mode.text(), Scratch.root(), scratch, report);
+                start(mode, mode.text(), Scratch.root(), fleet, report);
             }
             if (mode.isCairn() && baseline != null) {
-                start(mode, hasOneMode ? "baseline" : "baseline-" + mode.text(), baseline, scratch, report);
+                start(mode, hasOneMode ? "baseline" : "baseline-" + mode.text(), baseline, fleet, report);
             }
         }
         against.forEach(text -> contenders.add(Contender.parse(text)));
         return List.copyOf(contenders);
     }
 
-    private void start(Mode mode, String name, Path checkout, Scratch scratch, Report report)
+    private void start(Mode mode, String name, Path checkout, Fleet fleet, Report report)
             throws IOException, InterruptedException {
-        ServerProcess child = mode.server(name, checkout, scratch.directory(name));
-        children.add(child);
+        ServerProcess child = fleet.add(mode.product(checkout).named(name), mode.isCairn() ? megabytes : 0);
         if (mode.isCairn()) {
-            disk.attach(child.environment("CAIRN_JAVA_OPTS", javaOptions), scratch);
+            disk.attach(child.environment("CAIRN_JAVA_OPTS", javaOptions), fleet.scratch());
             if (megabytes > 0) {
-                MemoryLimit limit = MemoryLimit.of("cairn-bench-" + name, megabytes << 20);
-                limits.add(limit);
-                child.within(limit);
-                report.fact("Cairn's memory limit", limit);
+                report.fact("Cairn's memory limit", text("%,d MiB", megabytes));
             }
         }
         child.start();
@@ -124,7 +119,7 @@ final class Servers implements AutoCloseable {
             String valkey = child.info("server", "valkey_version");
             report.fact(name, "version " + (valkey == null ? child.info("server", "redis_version") : valkey));
         }
-        Signal.STOP.send(child);
+        child.suspend();
         contenders.add(Contender.of(child));
     }
 
@@ -150,19 +145,11 @@ final class Servers implements AutoCloseable {
     /** Suspends the server that has been running, and resumes the given one. */
     void switchTo(Contender next) throws IOException, InterruptedException {
         if (running != null) {
-            Signal.STOP.send(running);
+            running.suspend();
         }
         running = next.process();
         if (running != null) {
-            Signal.CONTINUE.send(running);
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        children.forEach(ServerProcess::close);
-        for (MemoryLimit limit : limits) {
-            limit.close();
+            running.resume();
         }
     }
 }

@@ -1,8 +1,6 @@
 package io.cairn.bench.load;
 
 import java.io.IOException;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 
 /**
  * Runs a {@link Load} on its own thread until it is stopped.
@@ -11,23 +9,19 @@ import java.util.concurrent.FutureTask;
  */
 public final class BackgroundLoad implements AutoCloseable {
     private final Load load;
-    private final FutureTask<Load.Outcome> task;
+    private final Background<Load.Outcome> task;
 
     /** Starts sending requests to a local server. */
     public BackgroundLoad(Load load, int port, int connections) {
         this.load = load;
-        this.task = new FutureTask<>(() -> load.run("127.0.0.1", port, connections, Integer.MAX_VALUE));
-        new Thread(task, "background-load").start();
+        this.task =
+                new Background<>("background-load", () -> load.run("127.0.0.1", port, connections, Integer.MAX_VALUE));
     }
 
     /** Stops sending and returns the result. */
     public Load.Outcome stop() throws IOException, InterruptedException {
         close();
-        try {
-            return task.get();
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause());
-        }
+        return task.result();
     }
 
     /** Stops sending without waiting for the result. */

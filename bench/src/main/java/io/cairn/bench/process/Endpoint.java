@@ -27,12 +27,17 @@ public record Endpoint(String host, int port) {
     @Nullable
     String info(String section, String field) {
         try (Jedis jedis = client()) {
-            for (String line : jedis.info(section).split("\r\n", -1)) {
-                if (line.startsWith(field + ":")) {
-                    return line.substring(field.length() + 1);
-                }
-            }
-            return null;
+            return field(jedis.info(section), field);
         }
+    }
+
+    /** Returns a field of a reply to INFO, or null if it is absent. */
+    public static @Nullable String field(String info, String field) {
+        for (String line : info.split("\r\n", -1)) {
+            if (line.startsWith(field + ":")) {
+                return line.substring(field.length() + 1);
+            }
+        }
+        return null;
     }
 }

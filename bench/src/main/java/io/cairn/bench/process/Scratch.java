@@ -1,5 +1,6 @@
 package io.cairn.bench.process;
 
+import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
@@ -9,6 +10,7 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * A temporary directory for the servers' data, deleted at the end of a run.
@@ -93,5 +95,31 @@ public record Scratch(Path path) implements AutoCloseable {
                 return FileVisitResult.CONTINUE;
             }
         });
+    }
+
+    /**
+     * Copies a data directory. A file that never changes becomes a hard link, unless another copy already links to it:
+     * two servers would share its pages in the page cache.
+     */
+    public static void copy(Path from, Path to) throws IOException {
+        try (Stream<Path> paths = Files.walk(from)) {
+            for (Path path : paths.toList()) {
+                Path target = to.resolve(from.relativize(path));
+                if (Files.isDirectory(path)) {
+                    Files.createDirectories(target);
+                } else if (!isTable(path)) {
+                    Files.copy(path, target);
+                } else if (Files.getAttribute(path, "unix:nlink").equals(1)) {
+                    Files.createLink(target, path);
+                } else {
+                    LocalFiles.sync(Files.copy(path, target)); // Dirty pages cannot be evicted.
+                }
+            }
+        }
+    }
+
+    /** Returns whether a file is an SST or blob file. */
+    public static boolean isTable(Path file) {
+        return file.toString().endsWith(".sst") || file.toString().endsWith(".blob");
     }
 }

@@ -1,5 +1,7 @@
 package io.cairn.bench.process;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -7,11 +9,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.exceptions.JedisException;
@@ -27,6 +31,8 @@ import redis.clients.jedis.exceptions.JedisException;
 public final class ServerProcess implements AutoCloseable {
     private static final long READY_TIMEOUT_MILLIS = 600_000;
     private static final long STOP_TIMEOUT_SECONDS = 60;
+    private static final int QUIET_MILLIS = 100;
+    private static final int QUIET_CHECKS_MAX = 30;
 
     private final String name;
     private final List<String> command;
@@ -34,6 +40,7 @@ public final class ServerProcess implements AutoCloseable {
     private final int port;
     private final Map<String, String> environment = new HashMap<>();
     private @Nullable Process process;
+    private @Nullable MemoryLimit limit;
 
     private ServerProcess(String name, List<String> command, Path directory, int port) {
         this.name = name;
@@ -46,27 +53,16 @@ public final class ServerProcess implements AutoCloseable {
     /** Prepares a Cairn server from the checkout at {@code root}, without starting it. */
     public static ServerProcess cairn(String name, Path root, Path directory, int port, String... directives)
             throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of(root.resolve("bin/cairn-server").toString()));
-        return of(name, command, directory, port, directives);
+        return peer(name, root.resolve("bin/cairn-server").toString(), directory, port, directives);
     }
 
-    /** Prepares the redis-server on the PATH, without starting it. */
-    public static ServerProcess redis(String name, Path directory, int port, String... directives) throws IOException {
-        return peer(name, "redis-server", directory, port, directives);
-    }
-
-    /** Prepares another server that accepts Redis's directives, without starting it. */
+    /** Prepares a server that accepts Redis's directives, without starting it. */
     public static ServerProcess peer(String name, String program, Path directory, int port, String... directives)
             throws IOException {
-        return of(name, new ArrayList<>(List.of(program)), directory, port, directives);
-    }
-
-    private static ServerProcess of(String name, List<String> command, Path directory, int port, String... directives)
-            throws IOException {
         Files.createDirectories(directory);
-        command.addAll(List.of("--port", Integer.toString(port), "--bind", "127.0.0.1", "--dir", directory.toString()));
-        command.addAll(List.of(directives));
+        List<String> command = new ArrayList<>(List.of(program, "--port", Integer.toString(port)));
+        Collections.addAll(command, "--bind", "127.0.0.1", "--dir", directory.toString());
+        Collections.addAll(command, directives);
         return new ServerProcess(name, command, directory, port);
     }
 
@@ -83,10 +79,16 @@ public final class ServerProcess implements AutoCloseable {
         return this;
     }
 
-    /** Runs the server under the memory limit, from the next start. */
-    public ServerProcess within(MemoryLimit limit) {
-        command.addAll(0, limit.prefix());
+    /** Runs the server under a memory limit, which is closed with it. */
+    ServerProcess within(MemoryLimit group) {
+        limit = group;
+        command.addAll(0, group.prefix());
         return this;
+    }
+
+    /** Returns how often the kernel has killed the server at its memory limit. */
+    public long oomKills() throws IOException {
+        return limit == null ? 0 : limit.kills();
     }
 
     /** Starts the server and waits until it answers PING. Returns the elapsed milliseconds. */
@@ -139,6 +141,21 @@ public final class ServerProcess implements AutoCloseable {
         }
     }
 
+    /** Sends SIGSTOP. */
+    public void suspend() throws IOException, InterruptedException {
+        Program.run("kill", "-STOP", pid()).orThrow();
+    }
+
+    /** Sends SIGCONT. */
+    public void resume() throws IOException, InterruptedException {
+        Program.run("kill", "-CONT", pid()).orThrow();
+    }
+
+    /** Returns whether the process exists, even if it is suspended. */
+    public boolean isRunning() {
+        return process != null && process.isAlive();
+    }
+
     /** Returns the exit status of a server that has been started and has exited. */
     public int exitStatus() {
         return Objects.requireNonNull(process).exitValue();
@@ -164,6 +181,49 @@ public final class ServerProcess implements AutoCloseable {
     /** Returns an INFO field, or null if it is absent. */
     public @Nullable String info(String section, String field) {
         return new Endpoint("127.0.0.1", port).info(section, field);
+    }
+
+    /** Returns a numeric INFO field, or 0 if it is absent. */
+    public long number(String section, String field) {
+        return Long.parseLong(Objects.requireNonNullElse(info(section, field), "0"));
+    }
+
+    /** Runs a command on a new connection, and returns its reply as text. */
+    public String call(String commandName, Object... arguments) {
+        String[] words = Stream.of(arguments).map(String::valueOf).toArray(String[]::new);
+        try (Jedis jedis = client()) {
+            Object reply = jedis.sendCommand(() -> commandName.getBytes(UTF_8), words);
+            return reply instanceof byte[] bytes ? new String(bytes, UTF_8) : String.valueOf(reply);
+        }
+    }
+
+    public long keys() {
+        return Long.parseLong(call("DBSIZE"));
+    }
+
+    /** Returns the end of the server's replication stream. */
+    public long offset() {
+        return number("replication", "master_repl_offset");
+    }
+
+    /** Returns the offset that a replica has applied. */
+    public long applied() {
+        return number("replication", "slave_repl_offset");
+    }
+
+    public boolean isLinkUp() {
+        return "up".equals(info("replication", "master_link_status"));
+    }
+
+    /** Waits a few seconds at most for the server's background work, which would take CPU time from another one. */
+    public void awaitQuiet() throws InterruptedException {
+        for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
+            long before = cpuNanos();
+            Thread.sleep(QUIET_MILLIS);
+            if (cpuNanos() - before < QUIET_MILLIS * 1_000_000L / 5) {
+                return;
+            }
+        }
     }
 
     /** Returns the CPU time since the server started, in nanoseconds. */
@@ -208,7 +268,10 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     @Override
-    public void close() {
+    public void close() throws IOException {
         kill();
+        if (limit != null) {
+            limit.close();
+        }
     }
 }

@@ -16,6 +16,9 @@ import java.util.Locale;
  * @param readCalls the number of read calls, including those that the page cache serves
  */
 public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenBytes) {
+    /** The usage of a process at its start. */
+    public static final Usage NONE = new Usage(0, 0, 0, 0);
+
     private static final Usage UNKNOWN = new Usage(-1, -1, -1, -1);
 
     /** Reads a server's counters, which are unknown if it is remote or belongs to another user. */

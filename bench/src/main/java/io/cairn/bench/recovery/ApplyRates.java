@@ -1,12 +1,10 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
@@ -16,7 +14,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.ToDoubleFunction;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 
@@ -31,8 +28,6 @@ final class ApplyRates {
     private static final int CLIENTS = 50;
     private static final int PIPELINE = 16;
     private static final int FILL_PIPELINE = 10_000;
-    private static final int QUIET_MILLIS = 100;
-    private static final int QUIET_CHECKS_MAX = 30;
 
     /** A write to random keys or members. */
     enum Workload {
@@ -83,9 +78,7 @@ final class ApplyRates {
         List<Round> found = new ArrayList<>();
         for (int number = 1; number <= rounds; number++) {
             if (workload == Workload.ZADD_GROW) {
-                try (Jedis jedis = link.primary().client()) {
-                    jedis.flushAll();
-                }
+                link.primary().call("FLUSHALL");
             } else if (number == 1) {
                 progress.status("filling " + name + " for " + workload);
                 fill(link.primary(), workload);
@@ -98,25 +91,17 @@ final class ApplyRates {
                     number, rounds, name, workload, round.primaryRate(), round.replicaRate(), round.cpuMicros()));
         }
         link.awaitSameKeys();
-        Spread rate = spread(found, Round::replicaRate);
-        double applier = spread(found, Round::applierMicros).median();
+        Spread rate = Spread.of(found, Round::replicaRate);
+        double applier = Spread.of(found, Round::applierMicros).median();
         table.row(
                 name,
                 workload.name(),
-                text("%,.0f", spread(found, Round::primaryRate).median()),
-                text("%,.0f", rate.median()),
-                text("%,.0f", rate.min()),
-                text("%,.0f", rate.max()),
-                text(
-                        "%.2f",
-                        spread(found, each -> each.replicaRate() / each.primaryRate())
-                                .median()),
-                text("%.2f", spread(found, Round::cpuMicros).median()),
+                Spread.of(found, Round::primaryRate).cell("%,.0f"),
+                rate.cells("%,.0f"),
+                Spread.of(found, each -> each.replicaRate() / each.primaryRate())
+                        .cell("%.2f"),
+                Spread.of(found, Round::cpuMicros).cell("%.2f"),
                 applier > 0 ? text("%.2f", applier) : "");
-    }
-
-    private static Spread spread(List<Round> found, ToDoubleFunction<Round> figure) {
-        return Spread.of(found.stream().map(figure::applyAsDouble).toList());
     }
 
     private void fill(ServerProcess primary, Workload workload) {
@@ -140,33 +125,19 @@ final class ApplyRates {
     private Round round(ReplicationPair link, Workload workload) throws IOException, InterruptedException {
         ServerProcess replica = link.replica();
         int requests = Math.max(CLIENTS * PIPELINE, keys / workload.keysPerRequest);
-        awaitQuiet(replica);
-        Signal.STOP.send(replica);
+        replica.awaitQuiet();
+        replica.suspend();
         double primaryRate = new RedisBenchmark(requests, CLIENTS, keys, 1)
                 .run("127.0.0.1", link.primary().port(), workload.words(), keys, PIPELINE, progress::status)
                 .requestsPerSecond();
-        awaitQuiet(link.primary());
-        long cpuBefore = replica.cpuNanos();
+        link.primary().awaitQuiet();
         long applierBefore = Usage.threadCpuNanos(replica.pid(), "applier");
-        long started = System.nanoTime();
-        Signal.CONTINUE.send(replica);
-        link.awaitSameOffset();
+        Replay replay = Replay.time(link, replica::resume);
         return new Round(
                 primaryRate,
-                requests / secondsSince(started),
-                (replica.cpuNanos() - cpuBefore) / 1e3 / requests,
+                requests / replay.seconds(),
+                replay.last().usage().cpuNanos() / 1e3 / requests,
                 (Usage.threadCpuNanos(replica.pid(), "applier") - applierBefore) / 1e3 / requests);
-    }
-
-    /** Waits a few seconds at most for the background work of a server, which shares the CPUs with the other one. */
-    static void awaitQuiet(ServerProcess server) throws InterruptedException {
-        for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
-            long before = server.cpuNanos();
-            Thread.sleep(QUIET_MILLIS);
-            if (server.cpuNanos() - before < QUIET_MILLIS * 1_000_000L / 5) {
-                return;
-            }
-        }
     }
 
     void addTo(Report report) {

@@ -1,5 +1,8 @@
 package io.cairn.bench.recovery;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+
+import io.cairn.bench.load.Background;
 import io.cairn.bench.process.Scratch;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,8 +17,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 
 /**
  * The baseline of a full resync: a durable copy of a server's SST and blob files over one loopback socket.
@@ -26,16 +27,15 @@ record FileCopy(long bytes, double seconds) {
     private static final int BUFFER_BYTES = 1 << 20;
 
     /** Copies the files below a data directory, by way of hard links in an empty directory. */
-    static FileCopy measure(Path data, Path work) throws IOException, InterruptedException, ExecutionException {
+    static FileCopy measure(Path data, Path work) throws IOException, InterruptedException {
         List<Path> files = link(data, work);
         try (ServerSocketChannel listener =
                         ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
                 SocketChannel in = SocketChannel.open(listener.getLocalAddress())) {
-            FutureTask<Long> sending = new FutureTask<>(() -> send(files, listener));
             long started = System.nanoTime();
-            new Thread(sending, "copy").start();
+            Background<Long> sending = new Background<>("copy", () -> send(files, listener));
             receive(in, work.resolve("copy"));
-            return new FileCopy(sending.get(), ReplicationPair.secondsSince(started));
+            return new FileCopy(sending.result(), secondsSince(started));
         } finally {
             Scratch.delete(work);
         }

@@ -1,13 +1,13 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.RedisBenchmark;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
-import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
@@ -15,13 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -32,13 +29,9 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "first-seconds",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Kills a server under load, restarts it, and measures the throughput in each following second.")
-public final class FirstSecondsCommand implements Callable<Integer> {
+public final class FirstSecondsCommand extends Benchmark {
     private static final int PIPELINE = 16;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--server", defaultValue = "cairn", description = "cairn or redis. Default: ${DEFAULT-VALUE}")
     private String server = "cairn";
@@ -61,8 +54,6 @@ public final class FirstSecondsCommand implements Callable<Integer> {
 
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
-
-    private final ProgressOutput progress = ProgressOutput.standard();
 
     /** One second of a workload. */
     private record Second(double seconds, long requests, long cpuNanos) {
@@ -95,24 +86,17 @@ public final class FirstSecondsCommand implements Callable<Integer> {
                 "after",
                 "relative",
                 "each second");
-        List<ServerProcess> servers = new ArrayList<>();
-        try (Scratch scratch = Scratch.create()) {
-            try {
-                servers.add(Kind.of(server).server(scratch.directory(server), "--appendonly", "yes"));
-                if (baseline != null) {
-                    Path directory = scratch.directory("baseline");
-                    servers.add(ServerProcess.cairn(
-                            "baseline", baseline, directory, ServerProcess.freePort(), "--appendonly", "yes"));
-                }
-                measureAll(servers, table);
-            } finally {
-                servers.forEach(ServerProcess::kill);
+        try (Fleet fleet = new Fleet()) {
+            fleet.add(Kind.of(server).product(null, "").with("--appendonly", "yes"), 0);
+            if (baseline != null) {
+                fleet.add(Product.baseline(baseline).with("--appendonly", "yes"), 0);
             }
+            measureAll(fleet.servers(), table);
         }
         new Report("Cairn: the first seconds after a restart")
                 .fact("data", text("%,d keys or elements, values of 100 bytes, pipelines of %d", keys, PIPELINE))
                 .table(table)
-                .publish(out, spec.commandLine().getOut());
+                .publish(out, output());
         return 0;
     }
 
@@ -120,14 +104,14 @@ public final class FirstSecondsCommand implements Callable<Integer> {
         for (ServerProcess process : servers) {
             process.start();
             new KeyLoader(100, 1).load("127.0.0.1", process.port(), 0, keys);
-            Signal.STOP.send(process);
+            process.suspend();
         }
         for (String workload : workloads) {
             progress.status(workload);
             for (ServerProcess process : servers) {
-                Signal.CONTINUE.send(process);
+                process.resume();
                 measure(process, workload, table);
-                Signal.STOP.send(process);
+                process.suspend();
             }
         }
     }
@@ -184,6 +168,6 @@ public final class FirstSecondsCommand implements Callable<Integer> {
     }
 
     private static long count(ServerProcess process) {
-        return ReplicationPair.number(process, "stats", "total_commands_processed");
+        return process.number("stats", "total_commands_processed");
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.process.Poll.secondsSince;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.BackgroundLoad;
 import io.cairn.bench.load.Distribution;
@@ -9,13 +9,13 @@ import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.load.Mix;
 import io.cairn.bench.load.Requests;
-import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Fleet;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.recovery.Kind.Pair;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -27,14 +27,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.function.ToDoubleFunction;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -46,11 +40,8 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "fullsync",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Times full resyncs between Cairn and Redis in all role combinations, in alternating rounds.")
-public final class FullSyncCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+public final class FullSyncCommand extends Benchmark {
 
     @Option(
             names = "--pairs",
@@ -110,7 +101,6 @@ public final class FullSyncCommand implements Callable<Integer> {
     private static final long TIMEOUT_MILLIS = 3_600_000;
     private static final int POLLS_PER_SAMPLE = 10;
 
-    private final ProgressOutput progress = ProgressOutput.standard();
     private final Map<Kind, ServerProcess> primaries = new EnumMap<>(Kind.class);
     private final Map<Case, List<Sync>> found = new LinkedHashMap<>();
     private final Map<Long, FileCopy> copies = new LinkedHashMap<>();
@@ -141,42 +131,30 @@ public final class FullSyncCommand implements Callable<Integer> {
 
     /** Runs the rounds. */
     @Override
-    public Integer call() throws IOException, InterruptedException, ExecutionException {
+    public Integer call() throws IOException, InterruptedException {
         List<Pair> chosen = pairs.stream().map(Pair::of).toList();
-        try (Scratch scratch = Scratch.create();
-                MemoryLimit ofPrimary = limit("cairn-bench-primary");
-                MemoryLimit ofReplica = limit("cairn-bench-replica")) {
-            try {
-                for (Pair pair : chosen) {
-                    if (!primaries.containsKey(pair.primary())) {
-                        ServerProcess primary = server(pair.primary(), "-primary", scratch, ofPrimary);
-                        primaries.put(pair.primary(), primary);
-                        primary.start();
-                    }
+        try (Fleet fleet = new Fleet()) {
+            for (Pair pair : chosen) {
+                if (!primaries.containsKey(pair.primary())) {
+                    ServerProcess primary = server(pair.primary(), "-primary", fleet);
+                    primaries.put(pair.primary(), primary);
+                    primary.start();
                 }
-                long loadedKeys = 0;
-                long dataBytes = 0;
-                for (long keys : keyCounts) {
-                    dataBytes += load(loadedKeys, keys);
-                    loadedKeys = keys;
-                    measure(chosen, keys, dataBytes, scratch, ofReplica);
-                }
-            } finally {
-                primaries.values().forEach(ServerProcess::close);
+            }
+            long loadedKeys = 0;
+            long dataBytes = 0;
+            for (long keys : keyCounts) {
+                dataBytes += load(loadedKeys, keys);
+                loadedKeys = keys;
+                measure(chosen, keys, dataBytes, fleet);
             }
         }
         report();
         return 0;
     }
 
-    private @Nullable MemoryLimit limit(String name) throws IOException {
-        return memoryMegabytes == 0 ? null : MemoryLimit.of(name, memoryMegabytes << 20);
-    }
-
-    private static ServerProcess server(Kind kind, String role, Scratch scratch, @Nullable MemoryLimit limit)
-            throws IOException {
-        ServerProcess server = kind.server(scratch.directory(kind.text() + role));
-        return limit == null || kind != Kind.CAIRN ? server : server.within(limit);
+    private ServerProcess server(Kind kind, String role, Fleet fleet) throws IOException, InterruptedException {
+        return fleet.add(kind.product(null, role), kind == Kind.CAIRN ? memoryMegabytes : 0);
     }
 
     /** Adds the same keys to each primary, and returns their size with their values. */
@@ -193,11 +171,11 @@ public final class FullSyncCommand implements Callable<Integer> {
         return valueBytes + (to - from) * KeyLoader.name("key:", 0).length();
     }
 
-    private void measure(List<Pair> chosen, long keys, long dataBytes, Scratch scratch, @Nullable MemoryLimit limit)
-            throws IOException, InterruptedException, ExecutionException {
+    private void measure(List<Pair> chosen, long keys, long dataBytes, Fleet fleet)
+            throws IOException, InterruptedException {
         for (int round = 1; round <= rounds; round++) {
             for (Pair pair : chosen) {
-                ServerProcess replica = server(pair.replica(), "-replica", scratch, limit);
+                ServerProcess replica = server(pair.replica(), "-replica", fleet);
                 Sync sync;
                 try (replica) {
                     progress.status("starting a replica for " + pair);
@@ -223,7 +201,7 @@ public final class FullSyncCommand implements Callable<Integer> {
         ServerProcess cairn = primaries.get(Kind.CAIRN);
         if (copy && cairn != null) {
             progress.status("copying the files of " + cairn.name());
-            copies.put(keys, FileCopy.measure(cairn.directory(), scratch.directory("copy")));
+            copies.put(keys, FileCopy.measure(cairn.directory(), fleet.scratch().directory("copy")));
         }
     }
 
@@ -273,10 +251,6 @@ public final class FullSyncCommand implements Callable<Integer> {
         ofReplica.sample();
     }
 
-    private static Spread spread(List<Sync> syncs, ToDoubleFunction<Sync> figure) {
-        return Spread.of(syncs.stream().mapToDouble(figure).toArray());
-    }
-
     private void report() throws IOException {
         Report report = new Report("Cairn: full resync")
                 .fact("values", json ? "JSON documents" : text("%d random letters, which do not compress", size))
@@ -308,17 +282,15 @@ public final class FullSyncCommand implements Callable<Integer> {
                 "resident MB, primary",
                 "replica");
         found.forEach((of, syncs) -> {
-            Spread seconds = spread(syncs, Sync::seconds);
-            double bytes = spread(syncs, Sync::bytes).median();
-            Spread p99 = spread(syncs, Sync::p99Millis);
+            Spread seconds = Spread.of(syncs, Sync::seconds);
+            double bytes = Spread.of(syncs, Sync::bytes).median();
+            Spread p99 = Spread.of(syncs, Sync::p99Millis);
             times.row(
                     of.pair().toString(),
                     text("%,d", of.keys()),
-                    text("%.2f", seconds.median()),
-                    text("%.2f", seconds.min()),
-                    text("%.2f", seconds.max()),
+                    seconds.cells("%.2f"),
                     text("%,.0f", of.keys() / seconds.median()),
-                    Double.isNaN(p99.median()) ? "-" : text("%.1f", p99.median()),
+                    Double.isNaN(p99.median()) ? "-" : p99.cell("%.1f"),
                     Double.isNaN(p99.median()) ? "-" : text("%.1f", p99.max()));
             costs.row(
                     of.pair().toString(),
@@ -326,18 +298,18 @@ public final class FullSyncCommand implements Callable<Integer> {
                     bytes == 0 ? "-" : text("%.0f", bytes / 1e6),
                     bytes == 0 ? "-" : text("%.2f", bytes / of.dataBytes()),
                     bytes == 0 ? "-" : text("%.0f", bytes / 1e6 / seconds.median()),
-                    text(
-                            "%.1f",
-                            spread(syncs, sync -> sync.primary().cpuSeconds).median()),
-                    text(
-                            "%.1f",
-                            spread(syncs, sync -> sync.replica().cpuSeconds).median()),
+                    Spread.of(syncs, sync -> sync.primary().cpuSeconds).cell("%.1f"),
+                    Spread.of(syncs, sync -> sync.replica().cpuSeconds).cell("%.1f"),
                     text(
                             "%.0f",
-                            spread(syncs, sync -> sync.primary().residentBytes).max() / 1e6),
+                            Spread.of(syncs, sync -> sync.primary().residentBytes)
+                                            .max()
+                                    / 1e6),
                     text(
                             "%.0f",
-                            spread(syncs, sync -> sync.replica().residentBytes).max() / 1e6));
+                            Spread.of(syncs, sync -> sync.replica().residentBytes)
+                                            .max()
+                                    / 1e6));
         });
         report.table(times).table(costs);
         if (!copies.isEmpty()) {
@@ -357,8 +329,8 @@ public final class FullSyncCommand implements Callable<Integer> {
                         .series(
                                 "full resync",
                                 found.values().stream()
-                                        .map(syncs -> spread(syncs, Sync::seconds))
+                                        .map(syncs -> Spread.of(syncs, Sync::seconds))
                                         .toList()))
-                .publish(out, spec.commandLine().getOut());
+                .publish(out, output());
     }
 }

@@ -1,17 +1,18 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.Distribution;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.load.Mix;
 import io.cairn.bench.load.Requests;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
-import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -19,14 +20,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench handover}: the reads of a successor in its first seconds, with and without {@code
@@ -40,16 +37,12 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "handover",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description =
                 "Measures Zipfian reads of data larger than memory after a handover, with and without cache warming.")
-public final class HandoverCommand implements Callable<Integer> {
+public final class HandoverCommand extends Benchmark {
     private static final int VALUE_BYTES = 1000;
     private static final int CLIENTS = 50;
     private static final int COST_ROUNDS = 5;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--memory",
@@ -84,7 +77,6 @@ public final class HandoverCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
     private long seed;
 
     /** The requests of one phase, and what they have cost the node that served them. */
@@ -118,11 +110,12 @@ public final class HandoverCommand implements Callable<Integer> {
             ReplicationPair pair = new ReplicationPair(primary, replica);
             startCold(primary);
             progress.status("loading");
-            new KeyLoader(VALUE_BYTES, 1).load("127.0.0.1", primary.port(), ReplicationPair.keys(primary), keys());
+            new KeyLoader(VALUE_BYTES, 1).load("127.0.0.1", primary.port(), primary.keys(), keys());
             pair.await("end of the compactions", () -> isCompacted(primary));
             if (Scratch.sizes(replica.directory()).isEmpty()) {
                 primary.stop();
-                copy(primary.directory(), replica.directory());
+                // With the same SST files, a cache miss costs both nodes the same.
+                Scratch.copy(primary.directory(), replica.directory());
                 startCold(primary);
             }
             startReplica(pair);
@@ -130,7 +123,7 @@ public final class HandoverCommand implements Callable<Integer> {
             replica.stop();
             primary.stop();
         }
-        report.publish(out, spec.commandLine().getOut());
+        report.publish(out, output());
         return 0;
     }
 
@@ -141,27 +134,13 @@ public final class HandoverCommand implements Callable<Integer> {
     private ServerProcess node(String name, Scratch scratch) throws IOException, InterruptedException {
         Path directory = (data == null ? scratch.path() : data).resolve(name + "-" + keys());
         String directives = "--memory-budget " + memory + "mb --rocksdb-direct-reads yes --wal-retention-bytes 256mb";
-        ServerProcess node = ServerProcess.cairn(
-                name, Scratch.root(), directory, ServerProcess.freePort(), directives.split(" ", -1));
+        ServerProcess node = Product.cairn(name).with(directives.split(" ", -1)).server(directory, 0);
         disk.attach(node, scratch);
         return node;
     }
 
-    /** With the same SST files, a cache miss costs both nodes the same. */
-    private static void copy(Path from, Path to) throws IOException {
-        for (Path file : Scratch.sizes(from).keySet()) {
-            Path copy = to.resolve(from.relativize(file));
-            Files.createDirectories(copy.getParent());
-            if (file.toString().endsWith(".sst")) {
-                Files.createLink(copy, file);
-            } else {
-                Files.copy(file, copy);
-            }
-        }
-    }
-
     private static boolean isCompacted(ServerProcess node) {
-        return ReplicationPair.number(node, "everything", "rows_running_compactions") == 0;
+        return node.number("everything", "rows_running_compactions") == 0;
     }
 
     /** Starts a node without the list from which it would refill its cache. */
@@ -175,11 +154,7 @@ public final class HandoverCommand implements Callable<Integer> {
     }
 
     private static void startReplica(ReplicationPair pair) throws IOException, InterruptedException {
-        startCold(
-                pair.replica(),
-                "--replicaof",
-                "127.0.0.1",
-                Integer.toString(pair.primary().port()));
+        startCold(pair.replica(), "--replicaof", "127.0.0.1 " + pair.primary().port());
         pair.awaitSameKeys();
     }
 
@@ -197,9 +172,7 @@ public final class HandoverCommand implements Callable<Integer> {
         warming(primary, true);
         Phase first = run(primary, warmup, 0);
         report.table(cost(primary, first.load().perSecond() / 2));
-        report.fact(
-                "reads repeated",
-                text("%,d", ReplicationPair.number(pair.replica(), "replication", "cache_warming_reads")));
+        report.fact("reads repeated", text("%,d", pair.replica().number("replication", "cache_warming_reads")));
         warming(primary, false);
         Phase before = run(primary, seconds, 0);
         warming(pair.replica(), false);
@@ -232,7 +205,7 @@ public final class HandoverCommand implements Callable<Integer> {
                 text("The primary at %,.0f requests/s", perSecond), "warming", "CPU time per request, µs");
         for (int on = 0; on < 2; on++) {
             Spread spread = Spread.of(micros[on]);
-            table.row(on == 1 ? "yes" : "no", text("%.1f (%.1f to %.1f)", spread.median(), spread.min(), spread.max()));
+            table.row(on == 1 ? "yes" : "no", spread.range("%.1f"));
         }
         return table;
     }
@@ -251,18 +224,14 @@ public final class HandoverCommand implements Callable<Integer> {
                 "online replica",
                 () -> String.valueOf(pair.primary().info("replication", "slave0"))
                         .contains("state=online"));
-        try (Jedis client = pair.primary().client()) {
-            client.failover();
-        }
+        pair.primary().call("FAILOVER");
         ReplicationPair reversed = new ReplicationPair(/* primary= */ pair.replica(), /* replica= */ pair.primary());
-        reversed.await("handover", reversed::up);
+        reversed.await("handover", reversed.replica()::isLinkUp);
         return reversed;
     }
 
     private static void warming(ServerProcess node, boolean isOn) {
-        try (Jedis client = node.client()) {
-            client.configSet("replica-cache-warming", isOn ? "yes" : "no");
-        }
+        node.call("CONFIG", "SET", "replica-cache-warming", isOn ? "yes" : "no");
     }
 
     private Phase run(ServerProcess node, double duration, double perSecond) throws IOException {
@@ -278,6 +247,6 @@ public final class HandoverCommand implements Callable<Integer> {
     }
 
     private static long diskReads(ServerProcess node) {
-        return ReplicationPair.number(node, "everything", "rows_disk_reads");
+        return node.number("everything", "rows_disk_reads");
     }
 }

@@ -1,13 +1,9 @@
 package io.cairn.bench.recovery;
 
-import io.cairn.bench.process.Scratch;
-import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.process.Product;
 import java.io.IOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /** The type of a server under test. */
 enum Kind {
@@ -26,23 +22,10 @@ enum Kind {
         return valueOf(text.toUpperCase(Locale.ROOT));
     }
 
-    ServerProcess server(Path directory, String... directives) throws IOException {
-        return server("redis-server", directory, directives);
-    }
-
-    /** Prepares a server, with the given program if it is Redis. */
-    ServerProcess server(String redis, Path directory, String... directives) throws IOException {
-        String name = directory.getFileName().toString();
-        int port = ServerProcess.freePort();
-        if (this == CAIRN) {
-            return ServerProcess.cairn(name, Scratch.root(), directory, port, directives);
-        }
-        List<String> all = new ArrayList<>(List.of("--save", "", "--repl-diskless-sync-delay", "0"));
-        if (this == AOF) {
-            Collections.addAll(all, "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0");
-        }
-        Collections.addAll(all, directives);
-        return ServerProcess.peer(name, redis, directory, port, all.toArray(String[]::new));
+    /** Returns the product with the name of this kind and a suffix. Redis is the given {@linkplain Product#peer peer}. */
+    Product product(@Nullable String peer, String suffix) throws IOException, InterruptedException {
+        Product product = this == CAIRN ? Product.cairn(text()) : Product.peer(peer);
+        return (this == AOF ? product.withAof() : product).named(text() + suffix);
     }
 
     /** The server types of a primary and its replica. */

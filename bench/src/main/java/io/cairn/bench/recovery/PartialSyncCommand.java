@@ -1,35 +1,28 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
-import static io.cairn.bench.recovery.ReplicationPair.text;
-import static io.cairn.server.command.TextBytes.ascii;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.KeyLoader;
-import io.cairn.bench.process.Program;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Action;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.recovery.Kind.Pair;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Chart;
-import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench partial}: how fast a replica catches up, how fresh it is when idle, and how much memory stalled
@@ -40,10 +33,9 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "partial",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description =
                 "Times partial resyncs, counts stale reads, and measures the primary's memory while its replicas are stopped.")
-public final class PartialSyncCommand implements Callable<Integer> {
+public final class PartialSyncCommand extends Benchmark {
     private static final String AWAY = "away:";
     /** Fixes the heap size. A growing heap or cache would hide the cost of the replicas. */
     private static final String WHOLE_HEAP = "-Xms1g -Xmx1g -XX:+AlwaysPreTouch";
@@ -53,9 +45,6 @@ public final class PartialSyncCommand implements Callable<Integer> {
     };
 
     private static final int WARMUP_WRITES = 3;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--pairs",
@@ -109,8 +98,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
-    private String redis = "redis-server";
+    private final Map<String, List<Return>> returns = new LinkedHashMap<>();
 
     private record Return(double shippedSeconds, double seconds, long bytes, boolean partial) {}
 
@@ -120,34 +108,31 @@ public final class PartialSyncCommand implements Callable<Integer> {
     /** Runs all parts. The exit status is 1 if a replica of Cairn needed a full resync. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Map<String, List<Return>> returns = new LinkedHashMap<>();
         List<Growth> growths = new ArrayList<>();
-        redis = peer == null ? redis : Program.peer(peer);
         ApplyRates rates = new ApplyRates(keys, rounds, progress);
         StaleReads stale = new StaleReads(reads, rounds);
-        try (Scratch scratch = Scratch.create()) {
-            for (String text : pairs) {
-                Pair pair = Pair.of(text);
-                if (reads > 0) {
-                    withPair(pair, scratch, link -> stale.measure(pair.toString(), link));
-                }
-                for (ApplyRates.Workload workload : keys > 0 ? workloads : List.<ApplyRates.Workload>of()) {
-                    withPair(pair, scratch, link -> rates.measure(pair.toString(), link, workload));
-                }
-                if (megabytes > 0) {
-                    withPair(pair, scratch, link -> returns.put(pair + ", link cut", cut(pair, link)));
-                }
-                if (megabytes > 0 && pair.replica() == Kind.CAIRN) {
-                    withPair(pair, scratch, link -> returns.put(pair + ", killed", kill(pair, link)));
-                }
+
+        for (String text : pairs) {
+            Pair pair = Pair.of(text);
+            if (reads > 0) {
+                withPair(pair, link -> stale.measure(pair.toString(), link));
             }
-            if (stopped > 0 && megabytes > 0) {
-                for (Kind kind : pairs.stream()
-                        .map(text -> Pair.of(text).primary())
-                        .distinct()
-                        .toList()) {
-                    growths.add(grow(kind, scratch));
-                }
+            for (ApplyRates.Workload workload : keys > 0 ? workloads : List.<ApplyRates.Workload>of()) {
+                withPair(pair, link -> rates.measure(pair.toString(), link, workload));
+            }
+            if (megabytes > 0) {
+                withPair(pair, link -> disconnect(link, pair + ", link cut", () -> cut(link), link.replica()::resume));
+            }
+            if (megabytes > 0 && pair.replica() == Kind.CAIRN) {
+                withPair(pair, link -> disconnect(link, pair + ", killed", link.replica()::kill, link::startReplica));
+            }
+        }
+        if (stopped > 0 && megabytes > 0) {
+            for (Kind kind : pairs.stream()
+                    .map(text -> Pair.of(text).primary())
+                    .distinct()
+                    .toList()) {
+                growths.add(grow(kind));
             }
         }
         Report report = new Report("Cairn: partial resync of a reconnecting replica").fact("rounds", rounds);
@@ -158,9 +143,9 @@ public final class PartialSyncCommand implements Callable<Integer> {
             stale.addTo(report);
         }
         if (megabytes > 0) {
-            addTo(report, returns, growths);
+            addTo(report, growths);
         }
-        report.publish(out, spec.commandLine().getOut());
+        report.publish(out, output());
         boolean full = returns.entrySet().stream()
                 .filter(entry -> entry.getKey().startsWith("cairn"))
                 .flatMap(entry -> entry.getValue().stream())
@@ -173,63 +158,45 @@ public final class PartialSyncCommand implements Callable<Integer> {
     }
 
     /** Runs a part on a new pair of servers. */
-    private void withPair(Pair pair, Scratch scratch, Part part) throws IOException, InterruptedException {
-        try (ServerProcess primary = primary(pair.primary(), scratch);
-                ServerProcess replica = pair.replica()
-                        .server(redis, scratch.directory(pair.replica().text() + "-replica"))) {
-            part.run(connect(primary, replica));
+    private void withPair(Pair pair, Part part) throws IOException, InterruptedException {
+        try (Fleet fleet = new Fleet()) {
+            ServerProcess primary = fleet.start(primary(pair.primary()));
+            part.run(ReplicationPair.start(fleet, primary, pair.replica().product(peer, "-replica")));
         }
-        clear(scratch);
     }
 
     /** Suspends the replica and closes its connection on the primary. When resumed, the replica reconnects. */
-    private List<Return> cut(Pair pair, ReplicationPair link) throws IOException, InterruptedException {
+    private static void cut(ReplicationPair link) throws IOException, InterruptedException {
+        link.replica().suspend();
+        link.primary().call("CLIENT", "KILL", "TYPE", "replica");
+    }
+
+    private void disconnect(ReplicationPair link, String what, Action leave, Action back)
+            throws IOException, InterruptedException {
         List<Return> found = new ArrayList<>();
         for (int round = 1; round <= rounds; round++) {
-            Signal.STOP.send(link.replica());
-            try (Jedis jedis = link.primary().client()) {
-                jedis.sendCommand(() -> ascii("CLIENT"), "KILL", "TYPE", "replica");
-            }
-            found.add(comeBack(link, pair + ", link cut", round, () -> Signal.CONTINUE.send(link.replica())));
+            leave.run();
+            found.add(comeBack(link, what, round, back));
         }
-        return found;
+        returns.put(what, found);
     }
 
-    /** Kills and restarts the replica. */
-    private List<Return> kill(Pair pair, ReplicationPair link) throws IOException, InterruptedException {
-        List<Return> found = new ArrayList<>();
-        for (int round = 1; round <= rounds; round++) {
-            link.replica().kill();
-            found.add(comeBack(link, pair + ", killed", round, () -> {
-                // Without this option it would start as a primary.
-                link.replica()
-                        .start("--replicaof", "127.0.0.1 " + link.primary().port());
-            }));
-        }
-        return found;
-    }
-
-    private interface Step {
-        void run() throws IOException, InterruptedException;
-    }
-
-    private Return comeBack(ReplicationPair link, String what, int round, Step back)
+    private Return comeBack(ReplicationPair link, String what, int round, Action back)
             throws IOException, InterruptedException {
         progress.status("writing " + megabytes + " MB for " + what);
         write(link.primary());
-        ApplyRates.awaitQuiet(link.primary());
-        long partialsBefore = link.partials();
+        link.primary().awaitQuiet();
+        long partialsBefore = link.primary().number("stats", "sync_partial_ok");
         long sentBefore = link.sentBytes();
         progress.status("waiting for the replica: " + what);
-        long started = System.nanoTime();
-        back.run();
-        link.awaitShipped();
-        double shipped = secondsSince(started);
-        link.awaitSameOffset();
-        double seconds = secondsSince(started);
+        Replay replay = Replay.time(link, back);
+        double shipped = replay.first(sample -> sample.isLinkUp() && sample.received() == replay.target())
+                .seconds();
+        double seconds = replay.seconds();
         link.awaitSameKeys();
         long bytes = link.sentBytes() - sentBefore;
-        Return found = new Return(shipped, seconds, bytes, link.partials() > partialsBefore);
+        boolean isPartial = link.primary().number("stats", "sync_partial_ok") > partialsBefore;
+        Return found = new Return(shipped, seconds, bytes, isPartial);
         progress.line(text(
                 "round %d/%d  %-24s shipped %.2f s  %.0f MB/s, applied %.2f s  %.0f MB/s  %s",
                 round,
@@ -243,15 +210,15 @@ public final class PartialSyncCommand implements Callable<Integer> {
         return found;
     }
 
-    private Growth grow(Kind kind, Scratch scratch) throws IOException, InterruptedException {
+    private Growth grow(Kind kind) throws IOException, InterruptedException {
         List<ServerProcess> replicas = new ArrayList<>();
-        try (ServerProcess primary = fresh(kind, scratch).environment("CAIRN_JAVA_OPTS", WHOLE_HEAP)) {
+        try (Fleet fleet = new Fleet()) {
+            ServerProcess primary = fleet.add(primary(kind), 0).environment("CAIRN_JAVA_OPTS", WHOLE_HEAP);
             primary.start(kind == Kind.CAIRN ? SMALL_CACHES : new String[0]);
             for (int i = 0; i < stopped; i++) {
-                ServerProcess replica = Kind.REDIS.server(redis, scratch.directory("stopped-" + i));
-                replicas.add(replica);
                 progress.status("connecting replica " + (i + 1) + " of " + stopped);
-                connect(primary, replica);
+                replicas.add(ReplicationPair.start(fleet, primary, Kind.REDIS.product(peer, "-stopped-" + i))
+                        .replica());
             }
             // Warm up the heap, caches and memtables first, then measure a baseline write.
             for (int i = 0; i < WARMUP_WRITES; i++) {
@@ -261,21 +228,18 @@ public final class PartialSyncCommand implements Callable<Integer> {
             writeToReaders(primary, replicas);
             long read = residentKilobytes(primary);
             for (ServerProcess replica : replicas) {
-                Signal.STOP.send(replica);
+                replica.suspend();
             }
             progress.status("writing " + megabytes + " MB to " + primary.name() + " with stopped replicas");
             write(primary);
             long after = residentKilobytes(primary);
-            Growth growth = new Growth(
-                    kind.text(), warm, read, after, ReplicationPair.number(primary, "replication", "connected_slaves"));
+            Growth growth =
+                    new Growth(kind.text(), warm, read, after, primary.number("replication", "connected_slaves"));
             progress.line(text(
                     "%s with %d replicas: %,d KiB warm, %,d after a write with replicas running,"
                             + " %,d with replicas stopped, %d still connected",
                     kind.text(), stopped, warm, read, after, growth.stillConnected()));
             return growth;
-        } finally {
-            replicas.forEach(ServerProcess::close);
-            clear(scratch);
         }
     }
 
@@ -288,30 +252,13 @@ public final class PartialSyncCommand implements Callable<Integer> {
         }
     }
 
-    /** Starts an empty primary. */
-    private ServerProcess primary(Kind kind, Scratch scratch) throws IOException, InterruptedException {
-        ServerProcess primary = fresh(kind, scratch);
-        primary.start();
-        return primary;
-    }
-
-    /** Prepares a primary without starting it. Redis gets a backlog large enough for the written data. */
-    private ServerProcess fresh(Kind kind, Scratch scratch) throws IOException {
-        return kind.server(
-                redis, scratch.directory(kind.text() + "-primary"), "--repl-backlog-size", backlogMegabytes() + "mb");
+    /** Redis gets a backlog large enough for the written data. */
+    private Product primary(Kind kind) throws IOException, InterruptedException {
+        return kind.product(peer, "-primary").with("--repl-backlog-size", backlogMegabytes() + "mb");
     }
 
     private long backlogMegabytes() {
         return Math.max(1, Math.max(2L * megabytes, keys / 5000));
-    }
-
-    private static ReplicationPair connect(ServerProcess primary, ServerProcess replica)
-            throws IOException, InterruptedException {
-        replica.start();
-        ReplicationPair link = new ReplicationPair(primary, replica);
-        link.attach();
-        link.awaitSameKeys();
-        return link;
     }
 
     private void write(ServerProcess primary) throws IOException {
@@ -323,12 +270,7 @@ public final class PartialSyncCommand implements Callable<Integer> {
         return Usage.residentBytes(server.pid()) >> 10;
     }
 
-    private static void clear(Scratch scratch) throws IOException {
-        Scratch.delete(scratch.path());
-        Files.createDirectories(scratch.path());
-    }
-
-    private void addTo(Report report, Map<String, List<Return>> returns, List<Growth> growths) {
+    private void addTo(Report report, List<Growth> growths) {
         report.fact("written while disconnected", text("%d MB in values of %d bytes", megabytes, size))
                 .note(
                         "Time runs until the replica has received (shipped; for Cairn, written to its WAL) and executed"
@@ -352,24 +294,19 @@ public final class PartialSyncCommand implements Callable<Integer> {
         List<Spread> rates = new ArrayList<>();
         for (Map.Entry<String, List<Return>> entry : returns.entrySet()) {
             List<Return> each = entry.getValue();
-            Spread shipped = Spread.of(each.stream().map(Return::shippedSeconds).toList());
-            Spread seconds = Spread.of(each.stream().map(Return::seconds).toList());
-            Spread shippedRate = Spread.of(each.stream()
-                    .map(one -> one.bytes() / 1e6 / one.shippedSeconds())
-                    .toList());
-            Spread rate = Spread.of(
-                    each.stream().map(one -> one.bytes() / 1e6 / one.seconds()).toList());
+            Spread shipped = Spread.of(each, Return::shippedSeconds);
+            Spread seconds = Spread.of(each, Return::seconds);
+            Spread shippedRate = Spread.of(each, one -> one.bytes() / 1e6 / one.shippedSeconds());
+            Spread rate = Spread.of(each, one -> one.bytes() / 1e6 / one.seconds());
             shippedRates.add(shippedRate);
             rates.add(rate);
             table.row(
                     entry.getKey(),
                     text("%.0f", each.get(0).bytes() / 1e6),
-                    text("%.2f", shipped.median()),
-                    text("%.0f", shippedRate.median()),
-                    text("%.2f", seconds.median()),
-                    text("%.2f", seconds.min()),
-                    text("%.2f", seconds.max()),
-                    text("%.0f", rate.median()),
+                    shipped.cell("%.2f"),
+                    shippedRate.cell("%.0f"),
+                    seconds.cells("%.2f"),
+                    rate.cell("%.0f"),
                     each.stream().filter(Return::partial).count() + " of " + each.size());
         }
         report.table(table)

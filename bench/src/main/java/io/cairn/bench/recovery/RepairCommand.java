@@ -1,13 +1,14 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.number;
-import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.process.Poll.secondsSince;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.KeyLoader;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import java.io.IOException;
@@ -16,11 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -32,15 +30,11 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "repair",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Times a REPAIR whose corrupt block spans nearly all keys, and a full resync of the same data.")
-public final class RepairCommand implements Callable<Integer> {
+public final class RepairCommand extends Benchmark {
     private static final int SCATTERED_KEYS = 20;
     private static final String MARKER = "in the corrupt block";
     private static final long SMALL_FILE_BYTES = 64 << 10;
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--keys", defaultValue = "5000000", description = "Keys. Default: ${DEFAULT-VALUE}")
     private long keys;
@@ -51,16 +45,15 @@ public final class RepairCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
     private final ResultTable results =
             new ResultTable("Copy of all keys", "operation", "seconds", "CPU s", "lost keys");
 
     /** Runs both measurements, each with a newly started primary. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (Scratch scratch = Scratch.create();
-                ServerProcess primary = Kind.CAIRN.server(scratch.directory("primary"));
-                ServerProcess replica = Kind.CAIRN.server(scratch.directory("replica"))) {
+        try (Fleet fleet = new Fleet()) {
+            ServerProcess primary = fleet.add(Product.cairn("primary"), 0);
+            ServerProcess replica = fleet.add(Product.cairn("replica"), 0);
             load(primary);
             ReplicationPair pair = new ReplicationPair(primary, replica);
             primary.start();
@@ -77,7 +70,7 @@ public final class RepairCommand implements Callable<Integer> {
                 .fact("keys", text("%,d with %d random letters each", keys, size))
                 .note("The CPU time of the full resync is that of both servers.")
                 .table(results)
-                .publish(out, spec.commandLine().getOut());
+                .publish(out, output());
         return 0;
     }
 
@@ -90,15 +83,11 @@ public final class RepairCommand implements Callable<Integer> {
 
     private void resync(ReplicationPair pair) throws IOException, InterruptedException {
         progress.status("synchronizing");
-        long cpuNanos = pair.primary().cpuNanos() + pair.replica().cpuNanos();
+        long cpuNanos = pair.cpuNanos();
         long started = System.nanoTime();
         pair.attach();
         pair.awaitSameKeys();
-        record(
-                "full resync",
-                started,
-                pair.primary().cpuNanos() + pair.replica().cpuNanos() - cpuNanos,
-                0);
+        record("full resync", started, pair.cpuNanos() - cpuNanos, 0);
     }
 
     private void overwriteScatteredKeys(ServerProcess primary) {
@@ -130,25 +119,19 @@ public final class RepairCommand implements Callable<Integer> {
 
     private void repair(ReplicationPair pair) throws IOException, InterruptedException {
         ServerProcess primary = pair.primary();
-        try (Jedis client = primary.client()) {
-            progress.status("scrubbing");
-            client.configSet("scrub-bytes-per-second", "10gb");
-            client.sendCommand(() -> "SCRUB".getBytes(StandardCharsets.US_ASCII));
-            pair.await("end of the scrub", () -> number(primary, "persistence", "scrub_in_progress") == 0);
-            progress.status("repairing");
-            long cpuNanos = primary.cpuNanos();
-            long started = System.nanoTime();
-            client.sendCommand(() -> "REPAIR".getBytes(StandardCharsets.US_ASCII), "FORCE");
-            pair.await("end of the repair", () -> number(primary, "persistence", "repair_in_progress") == 0);
-            if (!Objects.equals(primary.info("persistence", "repair_last_status"), "ok")) {
-                throw new IOException("the repair has failed: " + primary.info("persistence", "repair_detail"));
-            }
-            record(
-                    "repair",
-                    started,
-                    primary.cpuNanos() - cpuNanos,
-                    number(primary, "persistence", "repair_lost_keys"));
+        progress.status("scrubbing");
+        primary.call("CONFIG", "SET", "scrub-bytes-per-second", "10gb");
+        primary.call("SCRUB");
+        pair.await("end of the scrub", () -> primary.number("persistence", "scrub_in_progress") == 0);
+        progress.status("repairing");
+        long cpuNanos = primary.cpuNanos();
+        long started = System.nanoTime();
+        primary.call("REPAIR", "FORCE");
+        pair.await("end of the repair", () -> primary.number("persistence", "repair_in_progress") == 0);
+        if (!Objects.equals(primary.info("persistence", "repair_last_status"), "ok")) {
+            throw new IOException("the repair has failed: " + primary.info("persistence", "repair_detail"));
         }
+        record("repair", started, primary.cpuNanos() - cpuNanos, primary.number("persistence", "repair_lost_keys"));
     }
 
     private void record(String operation, long startedNanos, long cpuNanos, long lostKeys) {

@@ -1,17 +1,17 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.secondsSince;
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.process.Poll.secondsSince;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.AcknowledgedWriter;
 import io.cairn.bench.load.KeyLoader;
-import io.cairn.bench.process.Program;
-import io.cairn.bench.process.Scratch;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
+import io.cairn.bench.process.Turn;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Chart;
 import io.cairn.bench.report.FigureFile;
-import io.cairn.bench.report.ProgressOutput;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -19,13 +19,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -36,17 +33,9 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "restart",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Kills a server under write load, restarts it, and verifies every acknowledged write.")
-public final class RestartCommand implements Callable<Integer> {
+public final class RestartCommand extends Benchmark {
     private static final int WRITERS = 4;
-    private static final String BASELINE = "baseline";
-    private static final String[] DIRECTIVES = {
-        "--appendfsync", "everysec", "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0"
-    };
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--servers",
@@ -85,51 +74,22 @@ public final class RestartCommand implements Callable<Integer> {
     @Mixin
     private FigureFile figures = new FigureFile();
 
-    private final ProgressOutput progress = ProgressOutput.standard();
-
     private record Restart(double seconds, long acknowledged, long missing) {}
 
     /** Runs the rounds. The exit status is 1 if Cairn has lost an acknowledged write. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        List<List<Restart>> found = new ArrayList<>();
-        List<ServerProcess> started = new ArrayList<>();
-        String redis = peer == null ? "redis-server" : Program.peer(peer);
-        try (Scratch scratch = Scratch.create()) {
-            try {
-                for (String name : servers) {
-                    Kind kind = Kind.of(name);
-                    started.add(kind.server(redis, scratch.directory(kind.text()), DIRECTIVES));
-                }
-                if (baseline != null) {
-                    started.add(ServerProcess.cairn(
-                            BASELINE, baseline, scratch.directory(BASELINE), ServerProcess.freePort(), DIRECTIVES));
-                }
-                for (ServerProcess server : started) {
-                    load(server);
-                    Signal.STOP.send(server);
-                    found.add(new ArrayList<>());
-                }
-                for (int round = 1; round <= rounds; round++) {
-                    for (int turn = 0; turn < started.size(); turn++) {
-                        int i = (turn + round - 1) % started.size();
-                        Restart restart = restart(started.get(i), round);
-                        found.get(i).add(restart);
-                        progress.line(text(
-                                "round %d/%d  %-8s %.2f s, %,d acknowledged, %d missing",
-                                round,
-                                rounds,
-                                started.get(i).name(),
-                                restart.seconds(),
-                                restart.acknowledged(),
-                                restart.missing()));
-                    }
-                }
-            } finally {
-                started.forEach(ServerProcess::close);
+        List<List<Restart>> found;
+        try (Fleet fleet = new Fleet()) {
+            for (String name : servers) {
+                load(fleet, Kind.of(name).product(peer, ""));
             }
+            if (baseline != null) {
+                load(fleet, Product.baseline(baseline));
+            }
+            found = Turn.rotate(fleet.servers(), rounds, this::restart);
+            report(fleet.servers().stream().map(ServerProcess::name).toList(), found);
         }
-        report(started.stream().map(ServerProcess::name).toList(), found);
         boolean lost = false;
         for (int i = 0; i < servers.size(); i++) {
             // Redis is expected to lose some: it delays AOF writes during a slow fsync.
@@ -139,14 +99,15 @@ public final class RestartCommand implements Callable<Integer> {
         return lost ? 1 : 0;
     }
 
-    private void load(ServerProcess server) throws IOException, InterruptedException {
-        progress.status("loading " + keys + " keys into " + server.name());
-        server.start();
+    private void load(Fleet fleet, Product product) throws IOException, InterruptedException {
+        progress.status("loading " + keys + " keys into " + product.name());
+        ServerProcess server = fleet.start(product.withAof());
         new KeyLoader(size, 1).load("127.0.0.1", server.port(), 0, keys);
+        server.suspend();
     }
 
     private Restart restart(ServerProcess server, int round) throws IOException, InterruptedException {
-        Signal.CONTINUE.send(server);
+        server.resume();
         List<AcknowledgedWriter> writers = new ArrayList<>();
         for (int i = 0; i < WRITERS; i++) {
             writers.add(new AcknowledgedWriter(server.client(), "round" + round + ":" + i + ":", size));
@@ -171,12 +132,14 @@ public final class RestartCommand implements Callable<Integer> {
                 missing += writer.missing(jedis);
             }
         }
-        missing += Math.max(0, keys - ReplicationPair.keys(server));
-        Signal.STOP.send(server); // its cache warm-up and compactions would slow down the next server
-        return new Restart(
-                seconds,
-                writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum(),
-                missing);
+        missing += Math.max(0, keys - server.keys());
+        server.suspend(); // its cache warm-up and compactions would slow down the next server
+        long acknowledged =
+                writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum();
+        progress.line(text(
+                "round %d/%d  %-8s %.2f s, %,d acknowledged, %d missing",
+                round, rounds, server.name(), seconds, acknowledged, missing));
+        return new Restart(seconds, acknowledged, missing);
     }
 
     private void report(List<String> names, List<List<Restart>> found) throws IOException {
@@ -196,7 +159,7 @@ public final class RestartCommand implements Callable<Integer> {
         List<Spread> spreads = new ArrayList<>();
         for (int i = 0; i < names.size(); i++) {
             List<Restart> restarts = found.get(i);
-            Spread spread = Spread.of(restarts.stream().map(Restart::seconds).toList());
+            Spread spread = Spread.of(restarts, Restart::seconds);
             spreads.add(spread);
             long acknowledged =
                     restarts.stream().mapToLong(Restart::acknowledged).sum();
@@ -204,16 +167,8 @@ public final class RestartCommand implements Callable<Integer> {
             figures.add("restart", names.get(i), FigureFile.SECONDS, spread);
             figures.add("restart", names.get(i), FigureFile.ACKNOWLEDGED, (double) acknowledged);
             figures.add("restart", names.get(i), FigureFile.LOST, (double) missing);
-            table.row(
-                    names.get(i),
-                    text("%.2f", spread.median()),
-                    text("%.2f", spread.min()),
-                    text("%.2f", spread.max()),
-                    text("%,d", acknowledged),
-                    text("%,d", missing));
+            table.row(names.get(i), spread.cells("%.2f"), text("%,d", acknowledged), text("%,d", missing));
         }
-        report.table(table)
-                .chart(chart.series("restart", spreads))
-                .publish(out, spec.commandLine().getOut());
+        report.table(table).chart(chart.series("restart", spreads)).publish(out, output());
     }
 }

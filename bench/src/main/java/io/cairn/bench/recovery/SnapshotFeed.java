@@ -17,7 +17,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import redis.clients.jedis.Jedis;
 
 /**
  * Bulk-loads a dataset into Cairn by acting as its primary for one full resync.
@@ -43,9 +42,7 @@ public final class SnapshotFeed {
     public static void load(Keys keys, ServerProcess server) throws IOException, InterruptedException {
         try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             listener.setSoTimeout(TIMEOUT_MILLIS);
-            try (Jedis client = server.client()) {
-                client.replicaof("127.0.0.1", listener.getLocalPort());
-            }
+            server.call("REPLICAOF", "127.0.0.1", listener.getLocalPort());
             try (Socket replica = listener.accept()) {
                 replica.setSoTimeout(TIMEOUT_MILLIS);
                 OutputStream out = replica.getOutputStream();
@@ -55,13 +52,11 @@ public final class SnapshotFeed {
                 keys.writeTo(writer);
                 writer.finish();
                 out.write(ascii(END_MARK));
-                while (!"up".equals(server.info("replication", "master_link_status"))) {
+                while (!server.isLinkUp()) {
                     out.write('\n'); // A keepalive, which fails if the server has abandoned the load.
                     Thread.sleep(100);
                 }
-                try (Jedis client = server.client()) {
-                    client.replicaofNoOne();
-                }
+                server.call("REPLICAOF", "NO", "ONE");
             }
         }
     }

@@ -1,7 +1,5 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.text;
-
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -42,7 +40,7 @@ final class StaleReads {
             }
         }
         Spread stale = Spread.of(percentages.subList(1, percentages.size()));
-        table.row(name, text("%.1f", stale.median()), text("%.1f", stale.min()), text("%.1f", stale.max()));
+        table.row(name, stale.cells("%.1f"));
     }
 
     void addTo(Report report) {

@@ -1,15 +1,16 @@
 package io.cairn.bench.recovery;
 
-import static io.cairn.bench.recovery.ReplicationPair.text;
+import static io.cairn.bench.report.Text.text;
 
 import io.cairn.bench.load.BackgroundLoad;
 import io.cairn.bench.load.KeyLoader;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.load.RequestSource;
 import io.cairn.bench.load.Template;
-import io.cairn.bench.process.Scratch;
-import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.report.ProgressOutput;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
+import io.cairn.bench.process.Turn;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
@@ -20,14 +21,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -41,9 +39,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 @Command(
         name = "synchronous",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Compares min-replicas-to-ack 0 and 1 with SET and WAIT on Redis, each with one replica.")
-public final class SynchronousCommand implements Callable<Integer> {
+public final class SynchronousCommand extends Benchmark {
     private static final int CONNECTIONS = 50;
     private static final int PIPELINE = 16;
     private static final int BACKGROUND_CONNECTIONS = 5;
@@ -54,9 +51,6 @@ public final class SynchronousCommand implements Callable<Integer> {
     private static final Template WAIT = Template.of("WAIT", "1", "0");
     private static final String ACK = "min-replicas-to-ack";
     private static final String LINEARIZABLE = "linearizable-reads";
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--redis", defaultValue = "redis-server", description = "Program. Default: ${DEFAULT-VALUE}")
     private String redis = "redis-server";
@@ -82,9 +76,6 @@ public final class SynchronousCommand implements Callable<Integer> {
     @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
     private Path out = Path.of("bench-report.html");
 
-    private final ProgressOutput progress = ProgressOutput.standard();
-    private final List<ServerProcess> processes = new ArrayList<>();
-
     /**
      * A primary and its replica.
      *
@@ -101,10 +92,6 @@ public final class SynchronousCommand implements Callable<Integer> {
 
     private record Run(double perSecond, double cpuMicros) {}
 
-    private interface Launcher {
-        ServerProcess prepare(String name, Path directory, int port) throws IOException;
-    }
-
     /** Starts all servers and measures one workload after the other. */
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -115,23 +102,19 @@ public final class SynchronousCommand implements Callable<Integer> {
                         "During GET with writes, other keys are written at up to %,d SET/s.",
                         BACKGROUND_WRITES_PER_SECOND))
                 .note("Ratios are computed per round. CPU time includes the primary and the replica.");
-        try (Scratch scratch = Scratch.create()) {
-            try {
-                if (comparesReads) {
-                    compareReads(scratch, report);
-                } else {
-                    compareReplication(scratch, report);
-                }
-            } finally {
-                processes.forEach(ServerProcess::close);
+        try (Fleet fleet = new Fleet()) {
+            if (comparesReads) {
+                compareReads(fleet, report);
+            } else {
+                compareReplication(fleet, report);
             }
         }
-        report.publish(out, spec.commandLine().getOut());
+        report.publish(out, output());
         return 0;
     }
 
-    private void compareReplication(Scratch scratch, Report report) throws IOException, InterruptedException {
-        List<Setup> setups = start(scratch);
+    private void compareReplication(Fleet fleet, Report report) throws IOException, InterruptedException {
+        List<Setup> setups = start(fleet);
         report.fact("Redis", String.valueOf(setups.get(2).pair().primary().info("server", "redis_version")))
                 .note("Redis gets WAIT 1 0 after each pipeline of SETs, " + (separatesWait ? "in" : "without")
                         + " an additional round trip.");
@@ -139,13 +122,13 @@ public final class SynchronousCommand implements Callable<Integer> {
                 new Workload("SET, P=16", false, true, PIPELINE),
                 new Workload("SET, P=1", false, true, 1),
                 new Workload("GET with writes, P=16", true, true, PIPELINE))) {
-            report.table(table(workload, setups, measure(workload, setups)));
+            report.table(table(workload, setups, List.of(0, 2), "ratio to N=0", "ratio to Redis"));
         }
     }
 
     /** Both setups use the same processes, so that they differ in nothing but the directive. */
-    private void compareReads(Scratch scratch, Report report) throws IOException, InterruptedException {
-        ReplicationPair pair = pair(scratch, "n1", cairn(Scratch.root()));
+    private void compareReads(Fleet fleet, Report report) throws IOException, InterruptedException {
+        ReplicationPair pair = pair(fleet, Product.cairn("n1"));
         requireReplica(pair);
         List<Setup> setups = Stream.of("no", "yes")
                 .map(value -> new Setup(LINEARIZABLE + " " + value, pair, false, Map.of(LINEARIZABLE, value)))
@@ -154,28 +137,17 @@ public final class SynchronousCommand implements Callable<Integer> {
                 new Workload("GET, P=16", true, false, PIPELINE),
                 new Workload("GET, P=1", true, false, 1),
                 new Workload("GET with writes, P=16", true, true, PIPELINE))) {
-            List<List<Run>> runs = measure(workload, setups);
-            ResultTable table =
-                    new ResultTable(workload.name(), "setup", "requests/s", "ratio to no", "CPU time, µs per request");
-            for (int i = 0; i < setups.size(); i++) {
-                List<Run> own = runs.get(i);
-                table.row(setups.get(i).name(), rate(own), ratio(own, runs.get(0)), cpu(own));
-            }
-            report.table(table);
+            report.table(table(workload, setups, List.of(0), "ratio to no"));
         }
     }
 
-    private List<Setup> start(Scratch scratch) throws IOException, InterruptedException {
-        String[] durable = {
-            "--save", "", "--appendonly", "yes", "--auto-aof-rewrite-percentage", "0", "--repl-diskless-sync-delay", "0"
-        };
+    private List<Setup> start(Fleet fleet) throws IOException, InterruptedException {
         List<Setup> setups = new ArrayList<>();
-        setups.add(new Setup("N=0", pair(scratch, "n0", cairn(Scratch.root())), false));
-        setups.add(new Setup("N=1", pair(scratch, "n1", cairn(Scratch.root())), false));
-        Launcher peer = (name, directory, port) -> ServerProcess.peer(name, redis, directory, port, durable);
-        setups.add(new Setup("Redis with WAIT", pair(scratch, "redis", peer), true));
+        setups.add(new Setup("N=0", pair(fleet, Product.cairn("n0")), false));
+        setups.add(new Setup("N=1", pair(fleet, Product.cairn("n1")), false));
+        setups.add(new Setup("Redis with WAIT", pair(fleet, Product.redis(redis).withAof()), true));
         if (baseline != null) {
-            setups.add(new Setup("baseline", pair(scratch, "baseline", cairn(baseline)), false));
+            setups.add(new Setup("baseline", pair(fleet, Product.baseline(baseline)), false));
         }
         requireReplica(setups.get(1).pair());
         return setups;
@@ -186,10 +158,6 @@ public final class SynchronousCommand implements Callable<Integer> {
             primary.configSet(ACK, "1");
             pair.await("acknowledged write", () -> acceptsWrites(primary));
         }
-    }
-
-    private static Launcher cairn(Path root) {
-        return (name, directory, port) -> ServerProcess.cairn(name, root, directory, port);
     }
 
     private static boolean acceptsWrites(Jedis primary) {
@@ -203,12 +171,10 @@ public final class SynchronousCommand implements Callable<Integer> {
         }
     }
 
-    private ReplicationPair pair(Scratch scratch, String name, Launcher launcher)
-            throws IOException, InterruptedException {
-        progress.status("starting " + name);
+    private ReplicationPair pair(Fleet fleet, Product product) throws IOException, InterruptedException {
+        progress.status("starting " + product.name());
         ReplicationPair pair =
-                new ReplicationPair(launch(scratch, name, launcher), launch(scratch, name + "-replica", launcher));
-        pair.attach();
+                ReplicationPair.start(fleet, fleet.start(product), product.named(product.name() + "-replica"));
         try (Jedis primary = pair.primary().client();
                 Pipeline pipeline = primary.pipelined()) {
             IntStream.range(0, keys).forEach(key -> pipeline.set(KeyLoader.name("read:", key), VALUE));
@@ -217,30 +183,16 @@ public final class SynchronousCommand implements Callable<Integer> {
         return pair;
     }
 
-    private ServerProcess launch(Scratch scratch, String name, Launcher launcher)
-            throws IOException, InterruptedException {
-        ServerProcess process = launcher.prepare(name, scratch.directory(name), ServerProcess.freePort());
-        processes.add(process);
-        process.start();
-        return process;
-    }
-
     /** Returns the measured runs of each setup. */
     private List<List<Run>> measure(Workload workload, List<Setup> setups) throws IOException, InterruptedException {
-        List<List<Run>> runs = new ArrayList<>();
         for (Setup setup : setups) {
             progress.status(workload.name() + ": warming up " + setup.name());
             run(workload, setup, setup.waits() ? seconds / 2 : 2 * seconds);
-            runs.add(new ArrayList<>());
         }
-        for (int round = 0; round < rounds; round++) {
-            progress.status(workload.name() + ": round " + (round + 1));
-            for (int i = 0; i < setups.size(); i++) {
-                int next = (round + i) % setups.size();
-                runs.get(next).add(run(workload, setups.get(next), seconds));
-            }
-        }
-        return runs;
+        return Turn.rotate(setups, rounds, (setup, round) -> {
+            progress.status(workload.name() + ": round " + round);
+            return run(workload, setup, seconds);
+        });
     }
 
     private Run run(Workload workload, Setup setup, double duration) throws IOException, InterruptedException {
@@ -252,7 +204,7 @@ public final class SynchronousCommand implements Callable<Integer> {
         int depth = workload.pipeline();
         Pipelines writes = new Pipelines(SET, depth, setup.waits());
         Pipelines measured = workload.reads() ? new Pipelines(GET, depth, false) : writes;
-        long beforeNanos = cpuNanos(pair);
+        long beforeNanos = pair.cpuNanos();
         Load.Outcome outcome;
         try (BackgroundLoad writers = workload.reads() && workload.writes()
                 ? new BackgroundLoad(writes.load(BACKGROUND_WRITES_PER_SECOND), port, BACKGROUND_CONNECTIONS)
@@ -267,7 +219,7 @@ public final class SynchronousCommand implements Callable<Integer> {
         }
         pair.awaitSameOffset(); // otherwise the replica would use CPU time during the next run
         double commands = (double) outcome.done() * depth / measured.length;
-        return new Run(commands / outcome.seconds(), (cpuNanos(pair) - beforeNanos) / 1e3 / commands);
+        return new Run(commands / outcome.seconds(), (pair.cpuNanos() - beforeNanos) / 1e3 / commands);
     }
 
     /** Pipelines of one command on random keys. A WAIT can end each of them, or follow its replies. */
@@ -309,35 +261,25 @@ public final class SynchronousCommand implements Callable<Integer> {
         }
     }
 
-    private static long cpuNanos(ReplicationPair pair) {
-        return pair.primary().cpuNanos() + pair.replica().cpuNanos();
-    }
-
-    private static ResultTable table(Workload workload, List<Setup> setups, List<List<Run>> runs) {
-        ResultTable table = new ResultTable(
-                workload.name(), "setup", "requests/s", "ratio to N=0", "ratio to Redis", "CPU time, µs per request");
+    /** Measures a workload, and gives each setup a row with its ratios to the setups at the given indexes. */
+    private ResultTable table(Workload workload, List<Setup> setups, List<Integer> references, String... headings)
+            throws IOException, InterruptedException {
+        List<List<Run>> runs = measure(workload, setups);
+        List<String> header = new ArrayList<>(List.of("setup", "requests/s", "CPU time, µs per request"));
+        header.addAll(2, List.of(headings));
+        ResultTable table = new ResultTable(workload.name(), header.toArray(String[]::new));
         for (int i = 0; i < setups.size(); i++) {
             List<Run> own = runs.get(i);
-            table.row(setups.get(i).name(), rate(own), ratio(own, runs.get(0)), ratio(own, runs.get(2)), cpu(own));
+            List<String> ratios = new ArrayList<>();
+            for (int other : references) {
+                ratios.add(Spread.ofRatios(own, runs.get(other), Run::perSecond).range("%.2f"));
+            }
+            table.row(
+                    setups.get(i).name(),
+                    Spread.of(own, Run::perSecond).cell("%,.0f"),
+                    ratios,
+                    Spread.of(own, Run::cpuMicros).cell("%.2f"));
         }
         return table;
-    }
-
-    private static String rate(List<Run> runs) {
-        return text(
-                "%,.0f", Spread.of(runs.stream().map(Run::perSecond).toList()).median());
-    }
-
-    private static String cpu(List<Run> runs) {
-        return text(
-                "%.2f", Spread.of(runs.stream().map(Run::cpuMicros).toList()).median());
-    }
-
-    private static String ratio(List<Run> own, List<Run> other) {
-        Spread spread = Spread.of(IntStream.range(0, own.size())
-                .mapToDouble(
-                        round -> own.get(round).perSecond() / other.get(round).perSecond())
-                .toArray());
-        return text("%.2f (%.2f to %.2f)", spread.median(), spread.min(), spread.max());
     }
 }

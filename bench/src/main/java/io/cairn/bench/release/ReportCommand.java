@@ -1,6 +1,7 @@
 package io.cairn.bench.release;
 
 import io.cairn.bench.process.Scratch;
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -8,14 +9,11 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench report}: measures a release, and generates the published tables and charts.
@@ -25,16 +23,13 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "report",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = {
             "Measures a release, and generates the tables and charts of the manual and the README.",
             "It takes some hours, and saves each step in " + ReportPages.DATA_FILE + ". It skips the steps that are"
                     + " complete for the same options, versions and machine. If a step fails, the others still run,"
                     + " and the exit status is 1."
         })
-public final class ReportCommand implements Callable<Integer> {
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+public final class ReportCommand extends Benchmark {
 
     @Option(
             names = "--data",
@@ -79,7 +74,7 @@ public final class ReportCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, InterruptedException {
         List<Step> steps = steps();
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = output();
         Path target = trial == null ? Scratch.root() : trial;
         Path file = target.resolve(ReportPages.DATA_FILE);
         List<String> failed = List.of();
@@ -110,12 +105,8 @@ public final class ReportCommand implements Callable<Integer> {
     }
 
     private List<Step> steps() {
-        if (limitSeconds < 1) {
-            throw new ParameterException(spec.commandLine(), "--step-limit must be at least 1");
-        }
-        if (onlyRenders && !names.isEmpty()) {
-            throw new ParameterException(spec.commandLine(), "--render cannot be combined with --steps");
-        }
+        require(limitSeconds >= 1, "--step-limit must be at least 1");
+        require(!onlyRenders || names.isEmpty(), "--render cannot be combined with --steps");
         Stream<Step> steps =
                 names.isEmpty() ? Step.ALL.stream() : names.stream().map(this::step);
         return steps.map(step -> trial == null ? step : step.trial()).toList();

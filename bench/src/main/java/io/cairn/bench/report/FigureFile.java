@@ -1,5 +1,7 @@
 package io.cairn.bench.report;
 
+import static io.cairn.bench.report.Text.text;
+
 import com.google.gson.Gson;
 import com.google.gson.GsonBuilder;
 import com.google.gson.JsonParseException;
@@ -13,7 +15,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -108,7 +109,7 @@ public final class FigureFile {
         @Override
         public void write(JsonWriter out, Spread value) throws IOException {
             out.jsonValue(Stream.of(value.median(), value.min(), value.max())
-                    .map(number -> String.format(Locale.ROOT, "%.4f", number).replaceFirst("\\.?0+$", ""))
+                    .map(number -> text("%.4f", number).replaceFirst("\\.?0+$", ""))
                     .collect(Collectors.joining(", ", "[", "]")));
         }
 

@@ -1,9 +1,10 @@
 package io.cairn.bench.report;
 
+import static io.cairn.bench.report.Text.text;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Locale;
 
 /**
  * Describes the machine on which a benchmark runs.
@@ -20,8 +21,7 @@ public final class Machine {
 
     /** Returns the processors, memory and kernel. */
     public static String hardware() {
-        return String.format(
-                Locale.ROOT,
+        return text(
                 "%d processors (%s), %s MiB of memory, %s %s",
                 Runtime.getRuntime().availableProcessors(),
                 field("/proc/cpuinfo", "model name"),

@@ -2,6 +2,7 @@ package io.cairn.bench.report;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A text table. The first column is left-aligned and the others are right-aligned.
@@ -28,9 +29,12 @@ public final class ResultTable {
         return this;
     }
 
-    /** Adds a row. */
-    public ResultTable row(String... cells) {
-        return row(List.of(cells));
+    /** Adds a row, in which a list stands for several cells. */
+    public ResultTable row(Object... cells) {
+        return row(Stream.of(cells)
+                .flatMap(cell -> cell instanceof List<?> several ? several.stream() : Stream.of(cell))
+                .map(String::valueOf)
+                .toList());
     }
 
     String title() {

@@ -4,7 +4,9 @@ import java.math.BigDecimal;
 import java.math.MathContext;
 import java.util.Arrays;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
+import java.util.function.ToDoubleFunction;
 
 /**
  * The median, minimum and maximum of several measurements.
@@ -27,6 +29,33 @@ public record Spread(double median, double min, double max) {
     /** Summarizes one or more values. */
     public static Spread of(double... values) {
         return of(Arrays.stream(values).boxed().toList());
+    }
+
+    /** Summarizes one figure of each round. */
+    public static <T> Spread of(List<T> rounds, ToDoubleFunction<T> figure) {
+        return of(rounds.stream().mapToDouble(figure).toArray());
+    }
+
+    /** Summarizes the ratios of a figure within each round. */
+    public static <T> Spread ofRatios(List<? extends T> own, List<? extends T> other, ToDoubleFunction<T> figure) {
+        double[] ratios = new double[own.size()];
+        Arrays.setAll(ratios, i -> figure.applyAsDouble(own.get(i)) / figure.applyAsDouble(other.get(i)));
+        return of(ratios);
+    }
+
+    /** Formats the median. */
+    public String cell(String format) {
+        return Text.text(format, median);
+    }
+
+    /** Formats the median, the minimum and the maximum for three columns. */
+    public List<String> cells(String format) {
+        return List.of(cell(format), Text.text(format, min), Text.text(format, max));
+    }
+
+    /** Formats the median and the range. */
+    public String range(String format) {
+        return Text.text("%s (%s to %s)", cells(format).toArray());
     }
 
     /** Formats the median, followed by the range if the values differ. */

@@ -1,12 +1,14 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +34,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
     void compare(ClientDataset data, @Nullable Product writer, Comparison comparison)
             throws IOException, InterruptedException {
         String origin = writer == null ? "" : " written by " + writer.name();
-        String title =
-                String.format(Locale.ROOT, "%,d %s%s, %s disk", data.keys().count(), data.kind(), origin, disk);
+        String title = text("%,d %s%s, %s disk", data.keys().count(), data.kind(), origin, disk);
         testbed.runTogether(title, () -> {
             List<Product> products = testbed.options().products();
             List<Path> directories = new ArrayList<>();
@@ -88,7 +89,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
 
     /** Measures increments in hashes and sorted sets that fit in memory, for each size in bytes. */
     void hot(long count, List<Integer> sizes) throws IOException, InterruptedException {
-        testbed.runTogether(String.format(Locale.ROOT, "%,d hot keys, %s disk", count, disk), () -> {
+        testbed.runTogether(text("%,d hot keys, %s disk", count, disk), () -> {
             try (Rotation nodes = new Rotation(testbed)) {
                 for (Product product : testbed.options().products()) {
                     nodes.add(testbed.startEmpty(tuned(product), megabytes, disk));
@@ -118,7 +119,7 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
 
     private Names create(Rotation nodes, char type, int index, long count, DataKind.KeyCommand command)
             throws IOException, InterruptedException {
-        Names keys = new Names(String.format(Locale.ROOT, "%c%03d:", type, index), count);
+        Names keys = new Names(text("%c%03d:", type, index), count);
         nodes.run(1, node -> node.complete(clients, count, (n, random) -> command.on(keys.scattered(n), random)));
         return keys;
     }

@@ -1,20 +1,18 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench applications}: measures requests and resyncs on the kinds of data that applications store.
@@ -24,10 +22,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "applications",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures requests and resyncs on sessions, small collections and documents that clients have"
                 + " written in random order, beside Kvrocks and in alternating rounds.")
-public final class ApplicationsCommand implements Callable<Integer> {
+public final class ApplicationsCommand extends Benchmark {
     /** One command creates a hot value, and must fit into a request of {@link Traffic}. */
     private static final int MAX_HOT_BYTES = 12_000;
 
@@ -44,9 +41,6 @@ public final class ApplicationsCommand implements Callable<Integer> {
         LOAD,
         HOT
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--kinds",
@@ -154,7 +148,7 @@ public final class ApplicationsCommand implements Callable<Integer> {
         Product writer = writtenBy == null ? null : Product.baseline(writtenBy);
         Node.Clients clients = new Node.Clients(connections, pipeline);
         boolean needsDatasets = parts.stream().anyMatch(part -> part != Part.HOT);
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        try (Testbed testbed = new Testbed(options, output())) {
             for (SlowDisk disk : disks) {
                 Applications benchmark = new Applications(testbed, disk, testbed.megabytes(), clients, rounds);
                 for (DataKind kind : needsDatasets ? kinds : List.<DataKind>of()) {
@@ -170,17 +164,21 @@ public final class ApplicationsCommand implements Callable<Integer> {
     }
 
     private void validate() {
-        if (LongStream.of(
-                        keys, rounds, resyncRounds, resyncLimitSeconds, missedWrites, backlogWrites, lagBytes, hotKeys)
-                .anyMatch(count -> count < 1)) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "the numbers of keys, rounds, writes and bytes, and --resync-limit, must be at least 1");
-        }
-        if (hotSizes.stream().anyMatch(bytes -> bytes < DataKind.ELEMENT_BYTES || bytes > MAX_HOT_BYTES)) {
-            throw new ParameterException(
-                    spec.commandLine(), "--hot-sizes must be from " + DataKind.ELEMENT_BYTES + " to " + MAX_HOT_BYTES);
-        }
+        require(
+                LongStream.of(
+                                keys,
+                                rounds,
+                                resyncRounds,
+                                resyncLimitSeconds,
+                                missedWrites,
+                                backlogWrites,
+                                lagBytes,
+                                hotKeys)
+                        .noneMatch(count -> count < 1),
+                "the numbers of keys, rounds, writes and bytes, and --resync-limit, must be at least 1");
+        require(
+                hotSizes.stream().noneMatch(bytes -> bytes < DataKind.ELEMENT_BYTES || bytes > MAX_HOT_BYTES),
+                "--hot-sizes must be from " + DataKind.ELEMENT_BYTES + " to " + MAX_HOT_BYTES);
     }
 
     /** The parts that change the data least come first. */

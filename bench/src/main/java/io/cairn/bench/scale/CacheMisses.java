@@ -1,9 +1,9 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.load.Load;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
-import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,13 +72,11 @@ record CacheMisses(Testbed testbed) {
                 try (Node node = testbed.startEmpty(cache, 0, SlowDisk.LOCAL);
                         ServerProcess redis = testbed.startRedis("--maxmemory-policy", policy)) {
                     double own = missRatio(node.server(), reads, names::scattered);
-                    long keys = DiskLimit.keys(node.server());
+                    long keys = node.server().keys();
                     fill(redis, keys, names::scattered);
                     missRatio(redis, LongStream.range(0, keys).toArray(), names::scattered); // allocates its buffers
-                    DiskLimit.configure(redis, "maxmemory", ReplicationPair.number(redis, "memory", "used_memory"));
-                    try (Jedis client = redis.client()) {
-                        client.flushAll();
-                    }
+                    redis.call("CONFIG", "SET", "maxmemory", redis.number("memory", "used_memory"));
+                    redis.call("FLUSHALL");
                     double theirs = missRatio(redis, reads, names::scattered);
                     testbed.print(
                             policy + ", " + pattern.name().toLowerCase(Locale.ROOT),
@@ -87,7 +85,7 @@ record CacheMisses(Testbed testbed) {
                             own,
                             keys,
                             theirs,
-                            DiskLimit.keys(redis),
+                            redis.keys(),
                             exactLru(reads, keys));
                 }
             }
@@ -119,7 +117,7 @@ record CacheMisses(Testbed testbed) {
 
     private void printHits(ServerProcess server, long[] reads, LongFunction<byte[]> names) {
         double misses = missRatio(server, reads, names);
-        testbed.print(server.name(), "hit ratio %.3f with %,d keys", 1 - misses, DiskLimit.keys(server));
+        testbed.print(server.name(), "hit ratio %.3f with %,d keys", 1 - misses, server.keys());
     }
 
     private static void fill(ServerProcess server, long keys, LongFunction<byte[]> names) throws IOException {

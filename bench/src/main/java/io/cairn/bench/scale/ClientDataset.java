@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,17 +1,18 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
-import io.cairn.bench.recovery.ReplicationPair;
+import io.cairn.bench.recovery.Replay;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.Locale;
-import redis.clients.jedis.Jedis;
 
 /**
  * Measures how fast a replica that was killed makes up overwrites of keys that do not fit in memory.
@@ -22,7 +23,6 @@ import redis.clients.jedis.Jedis;
  * <p><i>Confined to the main thread.</i>
  */
 record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Group strings, long overwrites) {
-    private static final long POLL_MILLIS = 100;
 
     void run() throws IOException, InterruptedException {
         List<Product> products =
@@ -31,20 +31,19 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
             return;
         }
         // With so small a row cache, the primary records hints and builds no key filter.
-        Product current = new Product("cairn", Scratch.root(), List.of("--rocksdb-row-cache-bytes", "8mb"));
+        Product current = Product.cairn("cairn").with("--rocksdb-row-cache-bytes", "8mb");
         Path before = testbed.directory(products.get(products.size() - 1), Dataset.of(strings));
         Path after = before.resolveSibling(before.getFileName() + "_overwrites-" + overwrites);
         if (!Files.isDirectory(after)) {
             overwrite(current, before, after);
         }
-        String title = String.format(
-                Locale.ROOT, "%,d keys, %,d missed overwrites", strings.keys().count(), overwrites);
+        String title = text("%,d keys, %,d missed overwrites", strings.keys().count(), overwrites);
         testbed.runOnCairn(title, null, product -> {
             try (Node primary = testbed.startOnCopy(current, after, testbed.megabytes(), SlowDisk.LOCAL);
                     Node replica = testbed.startOnCopy(product, before, testbed.megabytes(), disk)) {
                 replica.awaitKeyFilter();
                 current.awaitCompactions(primary.server());
-                measure(primary.server(), replica);
+                measure(primary, replica);
             }
         });
     }
@@ -52,9 +51,9 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
     /** The server has no memory limit, so it reads from the page cache. */
     private void overwrite(Product product, Path before, Path after) throws IOException, InterruptedException {
         Path directory = testbed.newDirectory();
-        Datasets.copy(before, directory);
-        ServerProcess server = product.server(directory, 0);
-        try (Node primary = new Node(product, server, null, false)) {
+        Scratch.copy(before, directory);
+        try (Node primary = new Node(product, directory, 0, false)) {
+            ServerProcess server = primary.server();
             server.start();
             primary.complete(clients, overwrites, strings.overwrites());
             product.awaitCompactions(server);
@@ -64,29 +63,20 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
     }
 
     /** The time includes the restart. The measurement ends after {@code --write-seconds} at the latest. */
-    private void measure(ServerProcess primary, Node node) throws IOException, InterruptedException {
+    private void measure(Node primary, Node node) throws IOException, InterruptedException {
         ServerProcess replica = node.server();
-        long from = ReplicationPair.number(replica, "replication", "master_repl_offset");
-        long to = ReplicationPair.number(primary, "replication", "master_repl_offset");
+        long from = replica.offset();
         replica.kill();
-        long started = System.nanoTime();
-        replica.start("--replicaof", "127.0.0.1", Integer.toString(primary.port()));
-        long applied;
-        double seconds;
-        do {
-            Thread.sleep(POLL_MILLIS);
-            applied = Math.min(to, ReplicationPair.number(replica, "replication", "slave_repl_offset"));
-            seconds = (System.nanoTime() - started) / 1e9;
-        } while (applied < to && seconds < testbed.options().writeSeconds);
-        Usage usage = node.usage();
-        long done = Math.round((double) overwrites * (applied - from) / (to - from));
-        if (done <= 0 || ReplicationPair.number(primary, "stats", "sync_full") > 0) {
+        Replay replay = node.catchUp(primary, testbed.options().writeSeconds);
+        double seconds = replay.seconds();
+        Usage usage = replay.last().usage();
+        long done = Math.round(overwrites * replay.share(from));
+        if (done <= 0 || primary.server().number("stats", "sync_full") > 0) {
             throw new IOException("the replica did not continue with a partial resync, see " + replica.log());
         }
-        try (Jedis client = replica.client()) {
-            if (client.dbSize() != strings.keys().count()) {
-                throw new IOException("the replica counts " + client.dbSize() + " keys");
-            }
+
+        if (replica.keys() != strings.keys().count()) {
+            throw new IOException("the replica counts " + replica.keys() + " keys");
         }
         testbed.print(
                 "catch-up after kill -9",
@@ -97,7 +87,7 @@ record ColdCatchUp(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset
                 usage.cpuPer(done),
                 (double) usage.readCalls() / done,
                 (double) usage.readBytes() / done,
-                (double) ReplicationPair.number(replica, "persistence", "wal_hints_used") / done);
+                (double) replica.number("persistence", "wal_hints_used") / done);
         testbed.print("condition", "%s", node.condition());
     }
 }

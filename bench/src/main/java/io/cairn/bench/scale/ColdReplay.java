@@ -1,10 +1,11 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
-import io.cairn.bench.process.Signal;
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,16 +30,17 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
     /** Writes with a replica attached, then lets a replica that was stopped catch up, and compares the two nodes. */
     void replica(Product product) throws IOException, InterruptedException {
         try (Node primary = testbed.start(product, dataset, testbed.megabytes(), disk);
-                Node replica = copyOf(product, primary)) {
+                // It has the same files as the primary, so it needs only a partial resync.
+                Node replica = testbed.start(
+                        product.with(product.replicaOf(primary.server())), dataset, testbed.megabytes(), disk)) {
             ReplicationPair pair = new ReplicationPair(primary.server(), replica.server());
 
             pair.awaitSameOffset();
             primary.measure(clients, testbed.options().warmupSeconds, writes);
             pair.awaitSameOffset();
             follow(primary, replica);
-            long stopped = System.nanoTime();
-            pair.awaitSameOffset();
-            testbed.print("replica caught up", "%.2f s after the last write", (System.nanoTime() - stopped) / 1e9);
+            double seconds = Replay.time(pair, () -> {}).seconds();
+            testbed.print("replica caught up", "%.2f s after the last write", seconds);
             backlog(primary, replica, pair);
             testbed.print("replica condition", "%s", replica.condition());
             Program check =
@@ -47,29 +49,24 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
         }
     }
 
-    /** Starts a replica on a copy of the primary's files, so that it needs only a partial resync. */
-    private Node copyOf(Product product, Node primary) throws IOException, InterruptedException {
-        String port = Integer.toString(primary.server().port());
-        return testbed.start(product.with("--replicaof", "127.0.0.1", port), dataset, testbed.megabytes(), disk);
-    }
-
     /** The lag is the age of the oldest write that the replica has not applied, as seen by sampling both offsets. */
     private void follow(Node primary, Node replica) throws IOException, InterruptedException {
-        long first = written(primary);
+        long first = primary.server().offset();
         Deque<Sample> unapplied = new ArrayDeque<>();
         DoubleSummaryStatistics lags = new DoubleSummaryStatistics();
         double[] lag = {0};
         Measurement measurement = primary.measure(clients, testbed.options().writeSeconds, writes, () -> {
-            long offset = written(primary);
+            long offset = primary.server().offset();
             unapplied.add(new Sample(System.nanoTime(), offset));
-            long applied = applied(replica);
+            long applied = replica.server().applied();
             unapplied.removeIf(sample -> sample.offset() <= applied);
             lag[0] = unapplied.isEmpty()
                     ? 0
                     : (System.nanoTime() - unapplied.element().nanos()) / 1e9;
             lags.accept(lag[0]);
         });
-        double share = (double) (applied(replica) - first) / (written(primary) - first);
+        double share = (double) (replica.server().applied() - first)
+                / (primary.server().offset() - first);
         testbed.print("HINCRBY on the primary", measurement);
         testbed.print(
                 "replica",
@@ -82,12 +79,10 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
 
     /** A replica that keeps up applies only as fast as its primary writes; a backlog shows how fast it can apply. */
     private void backlog(Node primary, Node replica, ReplicationPair pair) throws IOException, InterruptedException {
-        Signal.STOP.send(replica.server());
+        replica.server().suspend();
         Measurement written = primary.measure(clients, testbed.options().seconds, writes);
-        Signal.CONTINUE.send(replica.server());
-        long started = System.nanoTime();
-        pair.awaitSameOffset();
-        compare("replica with a backlog", written.outcome().done(), written, (System.nanoTime() - started) / 1e9);
+        Replay replay = Replay.time(pair, replica.server()::resume);
+        compare("replica with a backlog", written.outcome().done(), written, replay.seconds());
     }
 
     /**
@@ -104,12 +99,13 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
             server.kill();
             testbed.print("HINCRBY", written);
             testbed.print("restart after kill -9", "%,d ms; %,d ms with nothing to replay", server.start(), idleMillis);
-            long offset = written(node);
+            long offset = node.server().offset();
             server.kill();
             restoreRowStore(testbed.directory(product, dataset), server.directory());
             long replayMillis = Math.max(1, server.start() - idleMillis);
-            if (written(node) < offset) {
-                throw new IOException("recovery ended at offset " + written(node) + " instead of " + offset);
+            if (node.server().offset() < offset) {
+                throw new IOException(
+                        "recovery ended at offset " + node.server().offset() + " instead of " + offset);
             }
             long replayed = warmUp.outcome().done() + written.outcome().done();
             compare("replay of the whole WAL", replayed, written, replayMillis / 1e3);
@@ -120,7 +116,7 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
         for (Path store : Datasets.inGenerations(original, "store")) {
             Path target = directory.resolve(original.relativize(store));
             Scratch.delete(target);
-            Datasets.copy(store, target);
+            Scratch.copy(store, target);
             Datasets.evict(target);
         }
     }
@@ -128,13 +124,5 @@ record ColdReplay(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset 
     private void compare(String what, long replayed, Measurement written, double seconds) {
         double perSecond = replayed / seconds;
         testbed.print(what, "%,.0f/s, %.2f of the primary's rate", perSecond, perSecond / written.perSecond());
-    }
-
-    private static long written(Node primary) {
-        return ReplicationPair.number(primary.server(), "replication", "master_repl_offset");
-    }
-
-    private static long applied(Node replica) {
-        return ReplicationPair.number(replica.server(), "replication", "slave_repl_offset");
     }
 }

@@ -1,23 +1,22 @@
 package io.cairn.bench.scale;
 
-import static io.cairn.server.command.TextBytes.ascii;
+import static io.cairn.bench.process.Poll.secondsSince;
+import static io.cairn.bench.report.Text.text;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.recovery.SnapshotFeed;
 import io.cairn.bench.report.ProgressOutput;
-import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
-import redis.clients.jedis.Jedis;
 
 /**
  * A directory of loaded datasets, one for each product and dataset. A dataset gets its name only when it is complete.
@@ -45,21 +44,16 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
             finish(product, server);
         }
         Files.move(loading, directory, StandardCopyOption.ATOMIC_MOVE);
-        progress.line(String.format(
-                Locale.ROOT,
+        progress.line(text(
                 "loaded %s in %.0f s, %,d MiB",
-                directory.getFileName(),
-                (System.nanoTime() - started) / 1e9,
-                Scratch.bytes(directory, "") >> 20));
+                directory.getFileName(), secondsSince(started), Scratch.bytes(directory, "") >> 20));
         return directory;
     }
 
     /** Stops a server that has been loaded, once its directory is ready to be kept. */
     static void finish(Product product, ServerProcess server) throws IOException, InterruptedException {
         if (!product.isCairn()) {
-            try (Jedis client = server.client()) {
-                client.sendCommand(() -> ascii("FLUSHMEMTABLE"));
-            }
+            server.call("FLUSHMEMTABLE");
         }
         product.awaitCompactions(server); // Otherwise each measurement would begin by repeating them.
         server.stop();
@@ -76,31 +70,10 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
         }
     }
 
-    /**
-     * Copies a data directory. A file that never changes becomes a hard link, unless another copy already links to it:
-     * two servers would share its pages in the page cache.
-     */
-    static void copy(Path from, Path to) throws IOException {
-        try (Stream<Path> paths = Files.walk(from)) {
-            for (Path path : paths.toList()) {
-                Path target = to.resolve(from.relativize(path));
-                if (Files.isDirectory(path)) {
-                    Files.createDirectories(target);
-                } else if (!isTable(path)) {
-                    Files.copy(path, target);
-                } else if (Files.getAttribute(path, "unix:nlink").equals(1)) {
-                    Files.createLink(target, path);
-                } else {
-                    LocalFiles.sync(Files.copy(path, target)); // Dirty pages cannot be evicted.
-                }
-            }
-        }
-    }
-
     /** Drops a directory from the page cache, where pages that another cgroup has read would be free of charge. */
     static void evict(Path directory) throws IOException, InterruptedException {
         for (Path file : Scratch.sizes(directory).keySet()) {
-            if (isTable(file) || file.startsWith(directory.resolve("search"))) {
+            if (Scratch.isTable(file) || file.startsWith(directory.resolve("search"))) {
                 Program.run("dd", "if=" + file, "iflag=nocache", "count=0").orThrow();
             }
         }
@@ -110,14 +83,10 @@ record Datasets(Path root, Scratch scratch, ProgressOutput progress) {
     static long tableBytes(Path directory) throws IOException {
         Map<Path, Long> byName = new HashMap<>();
         Scratch.sizes(directory).forEach((file, bytes) -> {
-            if (isTable(file)) {
+            if (Scratch.isTable(file)) {
                 byName.put(file.getFileName(), bytes);
             }
         });
         return byName.values().stream().mapToLong(Long::longValue).sum();
-    }
-
-    private static boolean isTable(Path file) {
-        return file.toString().endsWith(".sst") || file.toString().endsWith(".blob");
     }
 }

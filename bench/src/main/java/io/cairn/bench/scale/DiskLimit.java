@@ -1,5 +1,8 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.ReplicationPair;
@@ -45,20 +48,8 @@ record DiskLimit(Testbed testbed, long bytes) {
         }
     }
 
-    static long keys(ServerProcess server) {
-        try (Jedis client = server.client()) {
-            return client.dbSize();
-        }
-    }
-
-    static void configure(ServerProcess server, String directive, Object value) {
-        try (Jedis client = server.client()) {
-            client.configSet(directive, value.toString());
-        }
-    }
-
     private static long memory(ServerProcess server, String field) {
-        return ReplicationPair.number(server, "memory", field);
+        return server.number("memory", field);
     }
 
     private Traffic.Generator newKeys() {
@@ -83,14 +74,12 @@ record DiskLimit(Testbed testbed, long bytes) {
                 pair.awaitSameKeys();
                 first.complete(WRITERS, bytes / KEY_BYTES / SAMPLES_PER_LIMIT, newKeys());
                 first.server().kill();
-                try (Jedis client = second.server().client()) {
-                    client.replicaofNoOne();
-                }
+                second.server().call("REPLICAOF", "NO", "ONE");
                 write("after a failover", second, bytes, SAMPLES_PER_LIMIT / 2);
                 long started = System.nanoTime();
-                configure(second.server(), "maxdisk", bytes / 2);
+                second.server().call("CONFIG", "SET", "maxdisk", bytes / 2);
                 awaitLimit(second.server());
-                testbed.print("halving the limit", "%.0f s", (System.nanoTime() - started) / 1e9);
+                testbed.print("halving the limit", "%.0f s", secondsSince(started));
                 write("after halving", second, bytes / 2, SAMPLES_PER_LIMIT / 2);
             }
         }
@@ -104,7 +93,7 @@ record DiskLimit(Testbed testbed, long bytes) {
         double lastFiles = 0;
         for (int step = 0; step < steps; step++) {
             node.complete(WRITERS, limit / KEY_BYTES / SAMPLES_PER_LIMIT, newKeys());
-            live.accept((double) keys(node.server()) * KEY_BYTES / limit);
+            live.accept((double) node.server().keys() * KEY_BYTES / limit);
             reported.accept((double) memory(node.server(), "used_disk_dataset") / limit);
             lastFiles = 0;
             for (Path store : Datasets.inGenerations(node.server().directory(), "store")) {
@@ -136,7 +125,7 @@ record DiskLimit(Testbed testbed, long bytes) {
             node.measure(WRITERS, testbed.options().warmupSeconds, newKeys());
             Measurement result = testbed.print(what, node.measure(WRITERS, testbed.options().writeSeconds, newKeys()));
             if (evicts) {
-                testbed.print("evicted keys", "%,d", ReplicationPair.number(node.server(), "stats", "evicted_keys"));
+                testbed.print("evicted keys", "%,d", node.server().number("stats", "evicted_keys"));
             }
             return result.perSecond();
         }
@@ -155,10 +144,10 @@ record DiskLimit(Testbed testbed, long bytes) {
             testbed.print(
                     "count",
                     "%.0f s, %.3f of the files",
-                    (System.nanoTime() - started) / 1e9,
+                    secondsSince(started),
                     (double) live / Datasets.tableBytes(server.directory()));
             node.complete(WRITERS, probed, (sequence, random) -> Traffic.command("GET", names.scattered(sequence)));
-            configure(server, "maxdisk", live - live / 50);
+            server.call("CONFIG", "SET", "maxdisk", live - live / 50);
             awaitLimit(server);
             long table = memory(server, "mem_access_table");
             testbed.print(
@@ -174,7 +163,7 @@ record DiskLimit(Testbed testbed, long bytes) {
                 testbed.print(
                         "evicted",
                         "%.2f %% of all keys, %,d of the %,d that were read",
-                        100.0 * (names.count() - keys(server)) / names.count(),
+                        100.0 * (names.count() - server.keys()) / names.count(),
                         probed - kept,
                         probed);
             }

@@ -2,6 +2,7 @@ package io.cairn.bench.scale;
 
 import static io.cairn.server.command.TextBytes.ascii;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.JsonValues;
 import java.io.IOException;

@@ -1,14 +1,12 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench eviction}: measures Cairn as a cache with {@code maxdisk}.
@@ -18,10 +16,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "eviction",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures a cache with maxdisk: its size, its write rate, and its misses against those of Redis"
                 + " 8.6. The values are 1,000 random bytes.")
-public final class EvictionCommand implements Callable<Integer> {
+public final class EvictionCommand extends Benchmark {
     private enum Part {
         SIZE,
         RATE,
@@ -29,9 +26,6 @@ public final class EvictionCommand implements Callable<Integer> {
         HITS,
         KEYS
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -74,7 +68,7 @@ public final class EvictionCommand implements Callable<Integer> {
     /** Runs the selected parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        try (Testbed testbed = new Testbed(options, output())) {
             DiskLimit limit = new DiskLimit(testbed, limitMegabytes << 20);
             CacheMisses misses = new CacheMisses(testbed);
             Dataset.Group small = Dataset.Group.strings(keys, Value.SHORT);

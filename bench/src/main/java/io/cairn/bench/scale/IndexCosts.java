@@ -1,7 +1,10 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.process.Poll.secondsSince;
 import static io.cairn.server.command.TextBytes.ascii;
 
+import io.cairn.bench.load.Background;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
@@ -9,8 +12,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import redis.clients.jedis.exceptions.JedisDataException;
@@ -70,17 +71,10 @@ record IndexCosts(Testbed testbed) {
 
     private static Import importTexts(Node node, Traffic.Generator articles, double perSecond, int seconds)
             throws IOException, InterruptedException {
-        FutureTask<Measurement> imported = new FutureTask<>(
-                () -> node.measure(new Node.Clients(1, IMPORT_PIPELINE, perSecond), seconds, articles));
-        Thread importer = new Thread(imported, "import-texts");
-        importer.setDaemon(true);
-        importer.start();
+        Background<Measurement> imported = new Background<>(
+                "import-texts", () -> node.measure(new Node.Clients(1, IMPORT_PIPELINE, perSecond), seconds, articles));
         Measurement probe = node.measure(PROBE, seconds, (sequence, random) -> session(sequence));
-        try {
-            return new Import(imported.get().perSecond(), probe.millis(99));
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause());
-        }
+        return new Import(imported.result().perSecond(), probe.millis(99));
     }
 
     private static byte[][] session(long sequence) {
@@ -145,7 +139,7 @@ record IndexCosts(Testbed testbed) {
                     answered += answers(client, indexes.get(answered), tenants / indexes.size()) ? 1 : 0;
                 }
             }
-            double seconds = (System.nanoTime() - started) / 1e9;
+            double seconds = secondsSince(started);
             testbed.print(
                     "indexes: " + indexes.size(),
                     "%d answer after %.1f s, and PING after %.1f s; %.1f s CPU",

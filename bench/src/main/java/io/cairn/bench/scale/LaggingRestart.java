@@ -1,8 +1,10 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Poll;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -25,21 +27,16 @@ record LaggingRestart(long lagBytes, long millis, long idleMillis) implements Ra
         long idleMillis = replica.startAsReplicaOf(primary);
         replica.server().kill();
         // The replica applies a part of the backlog while it receives the rest.
-        long to = primary.replication("master_repl_offset") + lagBytes + lagBytes / 10;
-        while (primary.replication("master_repl_offset") < to) {
+        long to = primary.server().offset() + lagBytes + lagBytes / 10;
+        while (primary.server().offset() < to) {
             updates.write(1 + lagBytes / UPDATE_BYTES / 10);
         }
         primary.product().awaitCompactions(primary.server());
 
         replica.startAsReplicaOf(primary);
-        long started = System.nanoTime();
-        while (replica.replication("apply_lag_bytes") < lagBytes
-                && replica.replication("slave_read_repl_offset") < to) {
-            if ((System.nanoTime() - started) / 1e9 >= limitSeconds) {
-                throw new IOException("the replica has not received its backlog at the time limit");
-            }
-            Thread.sleep(POLL_MILLIS);
-        }
+        Poll.Condition lags = () -> replica.replication("apply_lag_bytes") >= lagBytes
+                || replica.replication("slave_read_repl_offset") >= to;
+        new Poll(limitSeconds, POLL_MILLIS).await("the replica to receive its backlog", lags);
         long unapplied = replica.replication("apply_lag_bytes");
         replica.server().kill();
         return new LaggingRestart(unapplied, replica.startAsReplicaOf(primary), idleMillis);
@@ -64,17 +61,13 @@ record LaggingRestart(long lagBytes, long millis, long idleMillis) implements Ra
 
     @Override
     public String brief() {
-        return String.format(Locale.ROOT, "%,d ms", millis);
+        return text("%,d ms", millis);
     }
 
     @Override
     public String toString() {
-        return String.format(
-                Locale.ROOT,
+        return text(
                 "first reply after %s with %.1f MB unapplied, %.2f times the idle restart of %,d ms",
-                brief(),
-                lagBytes / 1e6,
-                (double) millis / idleMillis,
-                idleMillis);
+                brief(), lagBytes / 1e6, (double) millis / idleMillis, idleMillis);
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;

@@ -2,7 +2,9 @@ package io.cairn.bench.scale;
 
 import io.cairn.bench.locks.LockShares;
 import io.cairn.bench.locks.Profiler;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,14 +15,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench locks}: the share of the CPU time under each lock, whose inverse bounds the number of CPUs that a
@@ -31,9 +29,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "locks",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures the share of Cairn's CPU time that is spent under each lock, with a sampling profiler.")
-public final class LocksCommand implements Callable<Integer> {
+public final class LocksCommand extends Benchmark {
     private static final int CONNECTIONS = 50;
     private static final double MIN_PERCENT = 0.2;
     private static final long CACHED_MEGABYTES = 4096;
@@ -46,9 +43,6 @@ public final class LocksCommand implements Callable<Integer> {
         COLD,
         HASHES
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -87,11 +81,11 @@ public final class LocksCommand implements Callable<Integer> {
     /** Runs the selected parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (keys < COLD_RATIO || Collections.min(pipelines) < 1) {
-            throw new ParameterException(
-                    spec.commandLine(), "--keys must be at least " + COLD_RATIO + ", and --pipelines at least 1");
-        }
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        require(
+                keys >= COLD_RATIO && Collections.min(pipelines) >= 1,
+                "--keys must be at least " + COLD_RATIO + ", and --pipelines at least 1");
+
+        try (Testbed testbed = new Testbed(options, output())) {
             Profiler profiler = Profiler.in(testbed.newDirectory());
             for (Part part : parts) {
                 Dataset.Group group = switch (part) {

@@ -1,8 +1,11 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Usage;
+import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -16,42 +19,29 @@ import java.util.Map;
  */
 record LongBacklog(double perSecond, double primaryPerSecond, double cpuMicros, double seconds, boolean isEstimate)
         implements Rate {
-    private static final long POLL_MILLIS = 100;
-
-    private record Sample(long offset, long nanos, long cpuNanos) {}
 
     /** Kills a replica that is in sync, and restarts it after a number of updates. */
     static LongBacklog measure(Node primary, Node replica, MissedUpdates updates, long count, int limitSeconds)
             throws IOException, InterruptedException {
         replica.server().kill();
-        long from = primary.replication("master_repl_offset");
+        long from = primary.server().offset();
         updates.write(count / 3);
-        long warmFrom = primary.replication("master_repl_offset");
+        long warmFrom = primary.server().offset();
         Measurement written = updates.write(count - count / 3);
-        long to = primary.replication("master_repl_offset");
         primary.product().awaitCompactions(primary.server());
 
-        long started = System.nanoTime();
-        replica.startAsReplicaOf(primary);
-        Sample first = new Sample(from, started, 0);
-        Sample last = first;
-        while (last.offset() < to && (last.nanos() - started) / 1e9 < limitSeconds) {
-            if (first.offset() < warmFrom && last.offset() >= warmFrom) {
-                first = last;
-            }
-            Thread.sleep(POLL_MILLIS);
-            last = new Sample(
-                    Math.min(to, replica.replication("slave_repl_offset")),
-                    System.nanoTime(),
-                    replica.usage().cpuNanos());
-        }
-        double applied = (double) count * (last.offset() - first.offset()) / (to - from);
+        Replay replay = replica.catchUp(primary, limitSeconds);
+        Replay.Sample last = replay.last();
+        Replay.Sample warm = replay.first(sample -> sample.applied() >= warmFrom);
+        Replay.Sample first =
+                warm.applied() < last.applied() ? warm : new Replay.Sample(0, false, from, from, Usage.NONE);
+        double applied = (double) count * (last.applied() - first.applied()) / (replay.target() - from);
         return new LongBacklog(
-                applied * 1e9 / (last.nanos() - first.nanos()),
+                applied / (last.seconds() - first.seconds()),
                 written.perSecond(),
-                (last.cpuNanos() - first.cpuNanos()) / 1e3 / applied,
-                (last.nanos() - started) / 1e9,
-                last.offset() < to);
+                last.usage().since(first.usage()).cpuNanos() / 1e3 / applied,
+                last.seconds(),
+                !replay.isDone());
     }
 
     @Override
@@ -67,8 +57,7 @@ record LongBacklog(double perSecond, double primaryPerSecond, double cpuMicros, 
 
     @Override
     public String toString() {
-        return String.format(
-                Locale.ROOT,
+        return text(
                 "%,.0f writes/s, %.2f of the primary's %,.0f/s; %.1f µs CPU per write; %s after %.1f s",
                 perSecond,
                 perSecond / primaryPerSecond,

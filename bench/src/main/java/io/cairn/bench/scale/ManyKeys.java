@@ -1,5 +1,9 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.ReplicationPair;
@@ -7,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -82,7 +85,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
         long started = System.nanoTime();
         String state = node.awaitKeyFilter();
         if (state != null) {
-            testbed.print(node.product(), "key filter", "%s after %.1f s", state, (System.nanoTime() - started) / 1e9);
+            testbed.print(node.product(), "key filter", "%s after %.1f s", state, secondsSince(started));
         }
         if (strings.bytes() < testbed.megabytes() << 20) {
             Names keys = strings.keys();
@@ -181,14 +184,13 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
         try (Node replica = testbed.startEmpty(product, testbed.megabytes(), disk)) {
             long started = System.nanoTime();
             new ReplicationPair(primary.server(), replica.server()).attach();
-            while (!"up".equals(replica.server().info("replication", "master_link_status"))) {
-                if (primary.kills() > 0 || ReplicationPair.number(primary.server(), "stats", "sync_full") > 3) {
+            while (!replica.server().isLinkUp()) {
+                if (primary.server().oomKills() > 0 || primary.server().number("stats", "sync_full") > 3) {
                     throw new IOException("the full resync does not complete");
                 }
                 Thread.sleep(100);
             }
-            testbed.print(
-                    "full resync", "%.1f s; replica: %s", (System.nanoTime() - started) / 1e9, replica.condition());
+            testbed.print("full resync", "%.1f s; replica: %s", secondsSince(started), replica.condition());
             testbed.print("GET on the replica", replica.measure(clients, seconds(), strings.gets()));
         }
     }
@@ -198,8 +200,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
         try {
             long started = System.nanoTime();
             product.tool("backup", "take", target, "-p", node.server().port()).orThrow();
-            testbed.print(
-                    "backup", "%.1f s, %,d MiB", (System.nanoTime() - started) / 1e9, Scratch.bytes(target, "") >> 20);
+            testbed.print("backup", "%.1f s, %,d MiB", secondsSince(started), Scratch.bytes(target, "") >> 20);
         } finally {
             Scratch.delete(target);
         }
@@ -227,7 +228,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
     }
 
     private String title(String state) {
-        return String.format(Locale.ROOT, "%,d keys, %s", strings.keys().count(), state);
+        return text("%,d keys, %s", strings.keys().count(), state);
     }
 
     private int seconds() {

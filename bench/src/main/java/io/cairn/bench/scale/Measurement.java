@@ -1,9 +1,10 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.Load;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.FigureFile;
-import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -43,18 +44,12 @@ record Measurement(Load.Outcome outcome, Usage usage) implements Rate {
         if (outcome.done() == 0) {
             return "no request completed";
         }
-        return String.format(
-                Locale.ROOT,
-                "%,.0f/s, p99 %,.1f ms; per request: %s",
-                perSecond(),
-                millis(99),
-                costs(usage, outcome.done()));
+        return text("%,.0f/s, p99 %,.1f ms; per request: %s", perSecond(), millis(99), costs(usage, outcome.done()));
     }
 
     /** Describes the usage of a server for each of a number of requests or keys. */
     static String costs(Usage usage, long count) {
-        return String.format(
-                Locale.ROOT,
+        return text(
                 "%s µs CPU, %.2f read calls, %,.0f B read, %,.0f B written",
                 usage.cpuPer(count),
                 (double) usage.readCalls() / count,

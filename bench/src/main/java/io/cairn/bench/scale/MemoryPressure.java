@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.load.Background;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.ReplicationPair;
@@ -10,8 +11,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import redis.clients.jedis.Jedis;
 
@@ -46,7 +45,7 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
                     node.complete(clients, (testbed.megabytes() << 18) / BLOCK_BYTES, strings.gets());
                     testbed.print("before", "%s", describe(node));
                 }
-                long budget = ReplicationPair.number(primary.server(), "stats", "clients_heap_max");
+                long budget = primary.server().number("stats", "clients_heap_max");
                 int bytes = (int) Math.min(256 << 20, BUDGET_SHARE * (double) budget);
                 long requests = resyncUnderLargeRequests(primary, replica, bytes);
                 testbed.print("large requests", "%,d with values of up to %.1f MB", requests, bytes / 1e6);
@@ -59,27 +58,26 @@ record MemoryPressure(Testbed testbed, SlowDisk disk, Node.Clients clients, Data
     private long resyncUnderLargeRequests(Node primary, Node replica, int bytes)
             throws IOException, InterruptedException {
         AtomicBoolean done = new AtomicBoolean();
-        List<CompletableFuture<Long>> writers = new ArrayList<>();
+        List<Background<Long>> writers = new ArrayList<>();
         for (int i = 0; i < LARGE_CLIENTS; i++) {
             int client = i;
-            writers.add(CompletableFuture.supplyAsync(
-                    () -> writeAndRead(primary.server(), client, bytes >> (client % 3 * 2), done),
-                    task -> new Thread(task, "large-requests").start()));
+            writers.add(new Background<>(
+                    "large-requests", () -> writeAndRead(primary.server(), client, bytes >> (client % 3 * 2), done)));
         }
         try {
             new ReplicationPair(primary.server(), replica.server()).attach();
-            while (!"up".equals(replica.server().info("replication", "master_link_status"))) {
+            while (!replica.server().isLinkUp()) {
                 primary.measure(new Node.Clients(4, 1), 1, strings.gets());
             }
             replica.measure(clients, testbed.options().seconds, strings.gets());
         } finally {
             done.set(true);
         }
-        try {
-            return writers.stream().mapToLong(CompletableFuture::join).sum();
-        } catch (CompletionException e) {
-            throw new IOException(e.getCause());
+        long requests = 0;
+        for (Background<Long> writer : writers) {
+            requests += writer.result();
         }
+        return requests;
     }
 
     private static long writeAndRead(ServerProcess server, int client, int bytes, AtomicBoolean done) {

@@ -1,5 +1,8 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.FigureFile;
@@ -80,7 +83,7 @@ record NearestVectors(Testbed testbed, Embeddings embeddings, int efConstruction
         client.awaitReady(index, embeddings.count());
         client.awaitMerges(index);
         if (isNew) {
-            double seconds = (System.nanoTime() - started) / 1e9;
+            double seconds = secondsSince(started);
             testbed.save("FT.CREATE " + index, Map.of(FigureFile.SECONDS, seconds));
             testbed.print(
                     "FT.CREATE " + index,

@@ -1,19 +1,22 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
 import com.google.gson.JsonArray;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.cairn.bench.load.Background;
 import io.cairn.bench.load.Load;
-import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Action;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.Usage;
+import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
-import java.util.Locale;
+import java.nio.file.Path;
 import java.util.concurrent.Callable;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,14 +29,15 @@ final class Node implements AutoCloseable {
 
     private final Product product;
     private final ServerProcess server;
-    private final @Nullable MemoryLimit limit;
+    private final long megabytes;
     private final boolean isTemporary;
 
     /** Creates a node that is not running yet. The directory of a temporary node is deleted when it is closed. */
-    Node(Product product, ServerProcess server, @Nullable MemoryLimit limit, boolean isTemporary) {
+    Node(Product product, Path directory, long megabytes, boolean isTemporary)
+            throws IOException, InterruptedException {
         this.product = product;
-        this.server = limit == null ? server : server.within(limit);
-        this.limit = limit;
+        this.server = product.server(directory, megabytes);
+        this.megabytes = megabytes;
         this.isTemporary = isTemporary;
     }
 
@@ -46,12 +50,6 @@ final class Node implements AutoCloseable {
         Clients(int connections, int pipeline) {
             this(connections, pipeline, 0);
         }
-    }
-
-    /** Observes the servers during a measurement. */
-    @FunctionalInterface
-    interface Sampler {
-        void sample() throws IOException;
     }
 
     Product product() {
@@ -68,32 +66,24 @@ final class Node implements AutoCloseable {
     }
 
     /** Sends requests from another thread, and takes a sample ten times per second meanwhile. */
-    Measurement measure(Clients clients, int seconds, Traffic.Generator generator, Sampler sampler)
+    Measurement measure(Clients clients, int seconds, Traffic.Generator generator, Action sampler)
             throws IOException, InterruptedException {
         return sampled(() -> measure(clients, seconds, generator), sampler);
     }
 
     /** Sends a number of requests in the same way. */
-    Measurement complete(Clients clients, long requests, Traffic.Generator generator, Sampler sampler)
+    Measurement complete(Clients clients, long requests, Traffic.Generator generator, Action sampler)
             throws IOException, InterruptedException {
         return sampled(() -> complete(clients, requests, generator), sampler);
     }
 
-    private static Measurement sampled(Callable<Measurement> requests, Sampler sampler)
+    private static Measurement sampled(Callable<Measurement> requests, Action sampler)
             throws IOException, InterruptedException {
-        FutureTask<Measurement> measurement = new FutureTask<>(requests);
-        Thread sender = new Thread(measurement, "send-requests");
-        sender.setDaemon(true);
-        sender.start();
-        while (sender.isAlive()) {
-            sampler.sample();
-            sender.join(SAMPLE_MILLIS);
-        }
-        try {
-            return measurement.get();
-        } catch (ExecutionException e) {
-            throw new IOException(e.getCause());
-        }
+        Background<Measurement> measurement = new Background<>("send-requests", requests);
+        do {
+            sampler.run();
+        } while (!measurement.isDoneWithin(SAMPLE_MILLIS));
+        return measurement.result();
     }
 
     /** Like {@link #measure}, but accepts null replies. */
@@ -121,12 +111,17 @@ final class Node implements AutoCloseable {
 
     /** Returns a numeric field of INFO replication, or 0 if the server does not report it. */
     long replication(String field) {
-        return ReplicationPair.number(server, "replication", field);
+        return server.number("replication", field);
     }
 
     /** Starts the stopped server as a replica, and returns the milliseconds until its first reply other than LOADING. */
     long startAsReplicaOf(Node primary) throws IOException, InterruptedException {
         return server.start(product.replicaOf(primary.server));
+    }
+
+    /** Starts the stopped server as a replica, and times it until it has caught up or the limit has passed. */
+    Replay catchUp(Node primary, int limitSeconds) throws IOException, InterruptedException {
+        return Replay.time(new ReplicationPair(primary.server, server), limitSeconds, () -> startAsReplicaOf(primary));
     }
 
     private Measurement requireFound(Measurement measurement) throws IOException {
@@ -137,15 +132,10 @@ final class Node implements AutoCloseable {
         return measurement;
     }
 
-    /** Returns the processes that the kernel has killed at the memory limit. */
-    long kills() throws IOException {
-        return limit == null ? 0 : limit.kills();
-    }
-
     /** Describes the peak memory and the health. */
     String condition() throws IOException, InterruptedException {
         long peakBytes = Usage.peakResidentBytes(server.pid());
-        String memory = String.format(Locale.ROOT, "peak RSS %,d MiB, %d OOM kills", peakBytes >> 20, kills());
+        String memory = text("peak RSS %,d MiB, %d OOM kills", peakBytes >> 20, server.oomKills());
         return product.isCairn() ? memory + ", health " + health() : memory;
     }
 
@@ -175,13 +165,14 @@ final class Node implements AutoCloseable {
     /** Kills the server, and fails if the kernel had already done so. */
     @Override
     public void close() throws IOException {
-        try (MemoryLimit group = limit) {
+        try (server) {
             server.kill();
             if (isTemporary) {
                 Scratch.delete(server.directory());
             }
-            if (group != null && group.kills() > 0) {
-                throw new IOException("the kernel killed " + product.name() + " at the memory limit of " + group);
+            if (server.oomKills() > 0) {
+                throw new IOException(
+                        text("the kernel killed %s at the memory limit of %,d MiB", product.name(), megabytes));
             }
         }
     }

@@ -1,12 +1,14 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.load.Distribution;
+import io.cairn.bench.process.Action;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.SplittableRandom;
 
@@ -67,8 +69,7 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
     private Measurement period(String what, Node node, int seconds, LongSummaryStatistics allSizes)
             throws IOException, InterruptedException {
         LongSummaryStatistics sizes = new LongSummaryStatistics();
-        Node.Sampler sampler =
-                () -> sizes.accept(Datasets.tableBytes(node.server().directory()));
+        Action sampler = () -> sizes.accept(Datasets.tableBytes(node.server().directory()));
         long requests = Math.max(1, strings.keys().count() / WARMUP_PERIODS);
         Measurement sets = seconds > 0
                 ? node.measure(clients, seconds, strings.overwrites(), sampler)
@@ -101,11 +102,9 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
     }
 
     private String relative(LongSummaryStatistics sizes) {
-        return String.format(
-                Locale.ROOT,
+        return text(
                 "%.2f times the live data on average, %.2f at most",
-                sizes.getAverage() / strings.bytes(),
-                (double) sizes.getMax() / strings.bytes());
+                sizes.getAverage() / strings.bytes(), (double) sizes.getMax() / strings.bytes());
     }
 
     private void mixed(Node node) throws IOException {
@@ -129,13 +128,6 @@ record Overwrites(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.
 
     /** Generates half GETs and half SETs. */
     private Traffic.Generator mix(Distribution distribution) {
-        Names keys = strings.keys();
-        Distribution.Chooser chooser = distribution.over(keys.count(), new SplittableRandom());
-        return (sequence, random) -> {
-            byte[] key = keys.at(chooser.next(keys.count()));
-            return random.nextBoolean()
-                    ? Traffic.command("GET", key)
-                    : Traffic.command("SET", key, strings.value().next(random));
-        };
+        return new ClientDataset(DataKind.STRINGS, strings.keys()).mix(distribution);
     }
 }

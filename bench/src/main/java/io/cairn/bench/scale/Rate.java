@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
-import java.util.Locale;
+import static io.cairn.bench.report.Text.text;
+
 import java.util.Map;
 
 /** The result of a node's turn in a round. Its text starts with the rate, which the costs follow. */
@@ -9,7 +10,7 @@ interface Rate {
 
     /** Returns the main result with its unit. */
     default String brief() {
-        return String.format(Locale.ROOT, "%,.0f/s", perSecond());
+        return text("%,.0f/s", perSecond());
     }
 
     /** Returns the results for {@code --figures}, by quantity. */

@@ -1,21 +1,20 @@
 package io.cairn.bench.scale;
 
-import static io.cairn.bench.recovery.ReplicationPair.number;
+import static io.cairn.bench.report.Text.text;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
-import io.cairn.bench.process.Usage;
+import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -44,7 +43,6 @@ record Resyncs(
     private static final String PARTIAL = "partial resync";
     private static final String BACKLOG = "long backlog";
     private static final String LAGGING = "lagging restart";
-    private static final long POLL_MILLIS = 100;
     private static final int SAMPLED_KEYS = 100;
 
     /**
@@ -61,32 +59,35 @@ record Resyncs(
      *
      * @param done the keys or writes that were transferred
      */
-    private record Result(String what, boolean isEstimate, double seconds, double done, Usage primary, Usage replica)
-            implements Rate {
+    private record Result(String what, Replay replay, double done) implements Rate {
+        @Override
+        public boolean isEstimate() {
+            return !replay.isDone();
+        }
+
         @Override
         public double perSecond() {
-            return done / seconds;
+            return done / replay.seconds();
         }
 
         @Override
         public Map<String, Double> figures() {
-            return Map.of(isEstimate ? FigureFile.ABANDONED : FigureFile.SECONDS, seconds);
+            return Map.of(isEstimate() ? FigureFile.ABANDONED : FigureFile.SECONDS, replay.seconds());
         }
 
         @Override
         public String toString() {
             String unit = what.startsWith(FULL) ? "key" : "write";
-            return String.format(
-                    Locale.ROOT,
+            return text(
                     "%,.0f %ss/s, %s %,.0f in %.1f s; per %s on the primary: %s; on the replica: %s",
                     perSecond(),
                     unit,
-                    isEstimate ? "ESTIMATED at the time limit from about" : "all",
+                    isEstimate() ? "ESTIMATED at the time limit from about" : "all",
                     done,
-                    seconds,
+                    replay.seconds(),
                     unit,
-                    Measurement.costs(primary, Math.round(done)),
-                    Measurement.costs(replica, Math.round(done)));
+                    Measurement.costs(replay.primary(), Math.round(done)),
+                    Measurement.costs(replay.last().usage(), Math.round(done)));
         }
     }
 
@@ -157,22 +158,14 @@ record Resyncs(
 
     private Result full(String what, Node primary, Node replica) throws IOException, InterruptedException {
         long fullResyncs = statistic(primary, "sync_full");
-        Usage ofPrimary = primary.usage();
-        Usage ofReplica = replica.usage();
-        long started = System.nanoTime();
-        new ReplicationPair(primary.server(), replica.server()).attach();
-        boolean isDone = await(replica, written(primary), started);
-        Result result = new Result(
-                what,
-                !isDone,
-                secondsSince(started),
-                data.keys().count() * (isDone ? 1 : progress(primary, replica)),
-                primary.usage().since(ofPrimary),
-                replica.usage().since(ofReplica));
+        ReplicationPair pair = new ReplicationPair(primary.server(), replica.server());
+        Replay replay = Replay.time(pair, limitSeconds, pair::attach);
+        Result result =
+                new Result(what, replay, data.keys().count() * (replay.isDone() ? 1 : progress(primary, replica)));
         if (statistic(primary, "sync_full") == fullResyncs) {
             throw new IOException("the new replica did not get a full resync");
         }
-        if (isDone) {
+        if (replay.isDone()) {
             verify(primary, replica, 0, data.keys().count());
         }
         return result;
@@ -196,7 +189,7 @@ record Resyncs(
         if (percent != null) {
             return Double.parseDouble(percent) / 100;
         }
-        if (number(replica.server(), "replication", "link_full_resyncs") == 0) {
+        if (replica.server().number("replication", "link_full_resyncs") == 0) {
             throw new IOException("no full resync is in progress at the time limit");
         }
         return 1;
@@ -206,29 +199,17 @@ record Resyncs(
     private Result partial(Node primary, Node replica, MissedUpdates updates) throws IOException, InterruptedException {
         replica.server().kill();
         long partialResyncs = statistic(primary, "sync_partial_ok");
-        long from = written(primary);
+        long from = primary.server().offset();
         long first = updates.position();
         updates.write(sizes.missedWrites());
-        long to = written(primary);
-        Usage ofPrimary = primary.usage();
-        long started = System.nanoTime();
-        long startMillis = replica.startAsReplicaOf(primary);
-        boolean isDone = await(replica, to, started);
-        double share = isDone
-                ? 1
-                : (double) (number(replica.server(), "replication", "slave_repl_offset") - from) / (to - from);
-        Result result = new Result(
-                PARTIAL,
-                !isDone,
-                secondsSince(started),
-                sizes.missedWrites() * Math.max(0, share),
-                primary.usage().since(ofPrimary),
-                replica.usage());
+        Replay replay = replica.catchUp(primary, limitSeconds);
+        long startMillis = (long) (replay.startSeconds() * 1e3);
+        Result result = new Result(PARTIAL, replay, sizes.missedWrites() * replay.share(from));
         if (statistic(primary, "sync_partial_ok") == partialResyncs) {
             throw new IOException("the restarted replica did not get a partial resync");
         }
         testbed.print(primary.product(), "restart of the replica", "%,d ms of the partial resync", startMillis);
-        if (isDone) {
+        if (replay.isDone()) {
             verify(primary, replica, first, sizes.missedWrites());
         }
         return result;
@@ -243,29 +224,10 @@ record Resyncs(
         return result;
     }
 
-    /** Returns whether the replica is connected and has applied an offset within the time limit. */
-    private boolean await(Node replica, long offset, long startedNanos) throws InterruptedException {
-        try (Jedis client = replica.server().client()) {
-            for (; !hasApplied(client.info("replication"), offset); Thread.sleep(POLL_MILLIS)) {
-                if (secondsSince(startedNanos) >= limitSeconds) {
-                    return false;
-                }
-            }
-            return true;
-        }
-    }
-
-    private static boolean hasApplied(String info, long offset) {
-        return info.contains("master_link_status:up")
-                && info.lines()
-                        .filter(line -> line.startsWith("slave_repl_offset:"))
-                        .anyMatch(line -> Long.parseLong(line.substring(line.indexOf(':') + 1)) >= offset);
-    }
-
     /** Checks the number of keys, which Kvrocks does not maintain, and a sample of a range of scattered keys. */
     private void verify(Node primary, Node replica, long first, long among) throws IOException {
         long expected = data.keys().count();
-        long found = primary.product().isCairn() ? DiskLimit.keys(replica.server()) : expected;
+        long found = primary.product().isCairn() ? replica.server().keys() : expected;
         if (found != expected) {
             throw new IOException("the replica has " + found + " keys instead of " + expected);
         }
@@ -276,7 +238,8 @@ record Resyncs(
         List<List<String>> copies = values(replica.server(), keys);
         for (int i = 0; i < keys.size(); i++) {
             if (copies.get(i).isEmpty() || !copies.get(i).equals(originals.get(i))) {
-                throw new IOException("the key " + text(keys.get(i)) + " is missing or differs on the replica");
+                throw new IOException(
+                        "the key " + SearchClient.text(keys.get(i)) + " is missing or differs on the replica");
             }
         }
     }
@@ -302,22 +265,10 @@ record Resyncs(
     private static Stream<String> strings(Object reply) {
         return reply instanceof List<?> list
                 ? list.stream().flatMap(Resyncs::strings)
-                : Stream.of(text((byte[]) reply));
-    }
-
-    private static String text(byte[] bytes) {
-        return new String(bytes, StandardCharsets.ISO_8859_1);
-    }
-
-    private static long written(Node primary) {
-        return number(primary.server(), "replication", "master_repl_offset");
+                : Stream.of(SearchClient.text((byte[]) reply));
     }
 
     private static long statistic(Node primary, String field) {
-        return number(primary.server(), "stats", field);
-    }
-
-    private static double secondsSince(long startedNanos) {
-        return (System.nanoTime() - startedNanos) / 1e9;
+        return primary.server().number("stats", field);
     }
 }

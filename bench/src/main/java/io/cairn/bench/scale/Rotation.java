@@ -1,6 +1,7 @@
 package io.cairn.bench.scale;
 
-import io.cairn.bench.process.Signal;
+import io.cairn.bench.process.Product;
+import io.cairn.bench.process.Turn;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -8,7 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.IntStream;
 
 /**
  * Nodes that are measured in alternating rounds. A node is suspended outside its turns, so that its compactions take
@@ -22,8 +22,8 @@ final class Rotation implements AutoCloseable {
 
     /** What a node does while it is the only one that runs. */
     @FunctionalInterface
-    interface Turn<T> {
-        T take(Node node) throws IOException, InterruptedException;
+    interface Work<T> {
+        T on(Node node) throws IOException, InterruptedException;
     }
 
     Rotation(Testbed testbed) {
@@ -33,27 +33,21 @@ final class Rotation implements AutoCloseable {
     /** Takes over a running node. Ratios compare the first node with each of the others. */
     void add(Node node) throws IOException, InterruptedException {
         nodes.add(node);
-        Signal.STOP.send(node.server());
+        node.server().suspend();
     }
 
     /** Gives each node a turn per round, and returns the results by node and round. */
-    <T> List<List<T>> run(int rounds, Turn<T> turn) throws IOException, InterruptedException {
-        List<List<T>> results = new ArrayList<>();
-        nodes.forEach(node -> results.add(new ArrayList<>()));
-        for (int round = 0; round < rounds; round++) {
-            for (int i = 0; i < nodes.size(); i++) {
-                int index = (round + i) % nodes.size();
-                Node node = nodes.get(index);
-                Signal.CONTINUE.send(node.server());
-                try {
-                    results.get(index).add(turn.take(node));
-                } catch (IOException e) {
-                    throw new IOException(node.product().name() + ": " + e.getMessage(), e);
-                }
-                Signal.STOP.send(node.server());
+    <T> List<List<T>> run(int rounds, Work<T> work) throws IOException, InterruptedException {
+        return Turn.rotate(nodes, rounds, (node, round) -> {
+            try {
+                node.server().resume();
+                T result = work.on(node);
+                node.server().suspend();
+                return result;
+            } catch (IOException e) {
+                throw new IOException(node.product().name() + ": " + e.getMessage(), e);
             }
-        }
-        return results;
+        });
     }
 
     /** Prints each node's median round, which is the slower one of two, and the ratios of the rates per round. */
@@ -95,22 +89,12 @@ final class Rotation implements AutoCloseable {
     }
 
     private void printRatio(String what, Product peer, List<? extends Rate> own, List<? extends Rate> other) {
-        Spread ratio = Spread.of(IntStream.range(0, own.size())
-                .mapToDouble(
-                        round -> own.get(round).perSecond() / other.get(round).perSecond())
-                .toArray());
+        Spread ratio = Spread.ofRatios(own, other, Rate::perSecond);
         boolean isEstimate =
                 own.stream().anyMatch(Rate::isEstimate) || other.stream().anyMatch(Rate::isEstimate);
         Product first = nodes.get(0).product();
         testbed.print(
-                first,
-                what,
-                "ratio to %s: %.2f (%.2f to %.2f)%s",
-                peer.name(),
-                ratio.median(),
-                ratio.min(),
-                ratio.max(),
-                isEstimate ? ", ESTIMATED" : "");
+                first, what, "ratio to %s: %s%s", peer.name(), ratio.range("%.2f"), isEstimate ? ", ESTIMATED" : "");
         if (!isEstimate) {
             testbed.save(first, what, "ratio to " + peer.name(), ratio);
         }

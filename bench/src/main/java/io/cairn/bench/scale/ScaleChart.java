@@ -1,5 +1,7 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.report.Svg;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -48,8 +50,7 @@ final class ScaleChart {
     private ScaleChart() {}
 
     static void record(Path data, Point point) throws IOException {
-        String line = String.format(
-                Locale.ROOT, "%s\t%.4f\t%.0f\t%.0f%n", point.server, point.ratio, point.perSecond, point.readBytes);
+        String line = text("%s\t%.4f\t%.0f\t%.0f%n", point.server, point.ratio, point.perSecond, point.readBytes);
         Files.writeString(data.resolve(POINTS), line, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
     }
 
@@ -109,7 +110,7 @@ final class ScaleChart {
                 double atX = left + x(point.ratio);
                 double atY = y.applyAsDouble(value.applyAsDouble(point));
                 svg.add("<circle cx='%.1f' cy='%.1f' r='3' fill='%s'/>", atX, atY, color);
-                line.add(String.format(Locale.ROOT, "%.1f,%.1f", atX, atY));
+                line.add(text("%.1f,%.1f", atX, atY));
             }
             svg.add("<polyline points='%s' fill='none' stroke='%s' stroke-width='2'/>", line, color);
         }

@@ -1,20 +1,17 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench scale}: measures how throughput, I/O and disk space change as the data outgrows memory.
@@ -24,9 +21,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "scale",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures data of up to thirty times the memory limit, beside Kvrocks under the same limit.")
-public final class ScaleCommand implements Callable<Integer> {
+public final class ScaleCommand extends Benchmark {
     private static final long DOCUMENTS_MEGABYTES = 256;
 
     private enum Part {
@@ -41,9 +37,6 @@ public final class ScaleCommand implements Callable<Integer> {
         LARGEST,
         NONE
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -178,13 +171,9 @@ public final class ScaleCommand implements Callable<Integer> {
     /** Runs the selected parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (overwritePeriods < 1) {
-            throw new ParameterException(spec.commandLine(), "--overwrite-periods must be at least 1");
-        }
-        if (rounds < 1) {
-            throw new ParameterException(spec.commandLine(), "--rounds must be at least 1");
-        }
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        require(overwritePeriods >= 1, "--overwrite-periods must be at least 1");
+        require(rounds >= 1, "--rounds must be at least 1");
+        try (Testbed testbed = new Testbed(options, output())) {
             for (Part part : parts) {
                 run(part, testbed, new Node.Clients(connections, pipeline));
             }

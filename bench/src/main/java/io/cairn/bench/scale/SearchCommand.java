@@ -1,17 +1,15 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * {@code cairn-bench search}: measures search indexes.
@@ -21,10 +19,9 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "search",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description =
                 "Measures the building and the queries of search indexes, on hashes of 1 KB and on vectors. With --data, the large index and the vector indexes are kept for later runs.")
-public final class SearchCommand implements Callable<Integer> {
+public final class SearchCommand extends Benchmark {
     private enum Part {
         LUCENE,
         BUILD,
@@ -37,9 +34,6 @@ public final class SearchCommand implements Callable<Integer> {
         RECOVERY,
         TAGS
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -132,7 +126,7 @@ public final class SearchCommand implements Callable<Integer> {
     /** Runs the selected parts. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        try (Testbed testbed = new Testbed(options, output())) {
             Orders many = new Orders(documents);
             Orders few = new Orders(smallDocuments);
             Embeddings embeddings = new Embeddings(vectors, dimensions);

@@ -3,16 +3,13 @@ package io.cairn.bench.scale;
 import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.bench.process.SlowDisk;
+import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
-import redis.clients.jedis.Jedis;
 
 /**
  * {@code cairn-bench slow-disk}: measures access to cold data on a modelled network volume.
@@ -22,10 +19,9 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "slow-disk",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         description = "Measures clients, replicas and recovery on cold data with the latency and the caps of a network"
                 + " volume. Cairn uses direct reads. Kvrocks has none, and is delayed when it misses the page cache.")
-public final class SlowDiskCommand implements Callable<Integer> {
+public final class SlowDiskCommand extends Benchmark {
     /** With their names, the fields of a small hash take 1 KB. */
     private static final int SMALL_HASH_FIELDS = 12;
 
@@ -44,9 +40,6 @@ public final class SlowDiskCommand implements Callable<Integer> {
         RECOVERY,
         CAP
     }
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(
             names = "--parts",
@@ -92,7 +85,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
     /** Runs the selected parts on each disk. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        try (Testbed testbed = new Testbed(options, spec.commandLine().getOut())) {
+        try (Testbed testbed = new Testbed(options, output())) {
             for (Part part : parts) {
                 for (SlowDisk disk : part == Part.CAP ? List.of(SlowDisk.CAPPED) : disks) {
                     run(part, testbed, disk);
@@ -138,9 +131,7 @@ public final class SlowDiskCommand implements Callable<Integer> {
                 testbed.warmUp(node, clients(), gets);
                 printShare(testbed, "GET", disk, node.measure(clients(), options.seconds, gets));
                 if (product.isCairn()) {
-                    try (Jedis client = node.server().client()) {
-                        client.sendCommand(() -> ascii("SCRUB"));
-                    }
+                    node.server().call("SCRUB");
                     printShare(testbed, "GET during a scrub", disk, node.measure(clients(), options.seconds, gets));
                 }
                 printShare(testbed, "GET with 10 % SET", disk, node.measure(clients(), options.writeSeconds, mixed));

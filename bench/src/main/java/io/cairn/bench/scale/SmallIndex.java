@@ -1,6 +1,9 @@
 package io.cairn.bench.scale;
 
+import static io.cairn.bench.process.Poll.secondsSince;
+
 import io.cairn.bench.load.Load;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.process.Usage;
 import java.io.IOException;
@@ -59,8 +62,7 @@ record SmallIndex(Testbed testbed, Orders orders) {
                 throw new IOException("the search after a write of " + SearchClient.text(write[1]) + " found " + found);
             }
         }
-        Load.Outcome outcome =
-                new Load.Outcome((System.nanoTime() - started) / 1e9, micros.getTotalCount(), 0, micros, List.of(), 0);
+        Load.Outcome outcome = new Load.Outcome(secondsSince(started), micros.getTotalCount(), 0, micros, List.of(), 0);
         return new Measurement(outcome, node.usage().since(before));
     }
 

@@ -1,7 +1,9 @@
 package io.cairn.bench.scale;
 
-import io.cairn.bench.process.MemoryLimit;
-import io.cairn.bench.process.Program;
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Action;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
@@ -46,12 +48,6 @@ final class Testbed implements AutoCloseable {
     @FunctionalInterface
     interface Experiment {
         void run(Product product) throws IOException, InterruptedException;
-    }
-
-    /** Measurements that start their own products. */
-    @FunctionalInterface
-    interface Steps {
-        void run() throws IOException, InterruptedException;
     }
 
     Testbed(TestbedOptions options, PrintWriter out) throws IOException {
@@ -112,11 +108,11 @@ final class Testbed implements AutoCloseable {
     }
 
     /** Runs an experiment in which all products take part. */
-    void runTogether(String title, Steps steps) throws InterruptedException {
+    void runTogether(String title, Action steps) throws InterruptedException {
         attempt("all", title, steps);
     }
 
-    private void attempt(String name, String title, Steps steps) throws InterruptedException {
+    private void attempt(String name, String title, Action steps) throws InterruptedException {
         subject = name;
         experiment = title;
         try {
@@ -135,12 +131,12 @@ final class Testbed implements AutoCloseable {
 
     /** Prints a result of the running experiment. */
     void print(String what, String format, Object... values) {
-        printLine(subject, what, String.format(Locale.ROOT, format, values));
+        printLine(subject, what, text(format, values));
     }
 
     /** Prints a result of one of the products in the running experiment. */
     void print(Product product, String what, String format, Object... values) {
-        printLine(product.name(), what, String.format(Locale.ROOT, format, values));
+        printLine(product.name(), what, text(format, values));
     }
 
     /** Prints and saves a measurement, and returns it. */
@@ -169,8 +165,7 @@ final class Testbed implements AutoCloseable {
 
     /** Starts Redis 8.6 without persistence, and without a memory limit of the kernel. */
     ServerProcess startRedis(String... directives) throws IOException, InterruptedException {
-        ServerProcess redis = ServerProcess.peer(
-                "redis", Program.peer("redis-8.6"), newDirectory(), ServerProcess.freePort(), "--save", "");
+        ServerProcess redis = Product.peer("redis-8.6").server(newDirectory(), 0);
         redis.start(directives);
         return redis;
     }
@@ -185,7 +180,7 @@ final class Testbed implements AutoCloseable {
     Node startOnCopy(Product product, Path directory, long megabytes, SlowDisk disk)
             throws IOException, InterruptedException {
         Path copy = newDirectory();
-        Datasets.copy(directory, copy);
+        Scratch.copy(directory, copy);
         return start(product, copy, true, megabytes, disk);
     }
 
@@ -217,12 +212,10 @@ final class Testbed implements AutoCloseable {
             startEmpty(product, 0, SlowDisk.LOCAL).close();
         }
         Datasets.evict(directory);
-        ServerProcess server = product.server(directory, megabytes);
-        disk.attach(server, scratch);
-        MemoryLimit limit = megabytes == 0 ? null : MemoryLimit.of("cairn-bench-" + ++nodes, megabytes << 20);
-        Node node = new Node(product, server, limit, isTemporary);
+        Node node = new Node(product, directory, megabytes, isTemporary);
         try {
-            server.start();
+            disk.attach(node.server(), scratch);
+            node.server().start();
             return node;
         } catch (IOException | InterruptedException e) {
             try (node) {

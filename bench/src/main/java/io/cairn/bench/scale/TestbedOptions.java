@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.report.FigureFile;
 import java.nio.file.Path;
@@ -100,7 +101,7 @@ final class TestbedOptions {
         if (servers.contains(Server.CAIRN) && !withoutCairn) {
             List<String> arguments = new ArrayList<>();
             directives.forEach((name, value) -> Collections.addAll(arguments, "--" + name, value));
-            products.add(new Product("cairn", Scratch.root(), arguments));
+            products.add(new Product("cairn", Scratch.root(), null, arguments));
         }
         if (baseline != null) {
             products.add(Product.baseline(baseline));

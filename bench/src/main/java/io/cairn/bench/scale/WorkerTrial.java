@@ -1,5 +1,6 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;

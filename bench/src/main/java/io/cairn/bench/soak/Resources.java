@@ -1,5 +1,7 @@
 package io.cairn.bench.soak;
 
+import static io.cairn.bench.report.Text.text;
+
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ResultTable;
@@ -15,7 +17,6 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -85,7 +86,7 @@ final class Resources {
     String add(String owner, Kind kind, long value) {
         samples.computeIfAbsent(new Series(owner, kind), series -> new ArrayList<>())
                 .add(value);
-        return String.format(Locale.ROOT, "  %s %,d", kind.label, value);
+        return text("  %s %,d", kind.label, value);
     }
 
     /** Returns the medians of the thirds, and reports each resource that has not levelled off. */
@@ -108,7 +109,7 @@ final class Resources {
                     Long.toString(median(values, 0)),
                     Long.toString(middle),
                     Long.toString(last),
-                    String.format(Locale.ROOT, "%+.1f %%", 100.0 * (last - middle) / Math.max(1, middle)),
+                    text("%+.1f %%", 100.0 * (last - middle) / Math.max(1, middle)),
                     Long.toString(Collections.max(values)));
         });
         return table;

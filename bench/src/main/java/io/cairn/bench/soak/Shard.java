@@ -1,11 +1,13 @@
 package io.cairn.bench.soak;
 
-import static io.cairn.server.command.TextBytes.ascii;
+import static io.cairn.bench.cluster.LocalGroup.isPrimary;
 
+import io.cairn.bench.cluster.LocalGroup;
 import io.cairn.bench.process.Endpoint;
-import io.cairn.bench.process.MemoryLimit;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Poll;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Program;
-import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import java.io.IOException;
@@ -15,24 +17,19 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import redis.clients.jedis.Jedis;
-import redis.clients.jedis.exceptions.JedisException;
 
 /**
- * Three nodes that elect their primary, as the only shard of a cluster or as a standalone group.
+ * The failovers and restarts of the nodes of a soak test.
  *
  * <p>The first node writes the archive. No failover restarts it, because a leak shows only in a long-lived process.
  *
  * <p><i>Confined to the main thread.</i>
  */
-final class Shard implements AutoCloseable {
-    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
-    private static final long CATCH_UP_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final long POLL_MILLIS = 500;
+final class Shard {
+    private static final Poll POLL = new Poll(180, 500);
+    private static final Poll CATCH_UP = new Poll(60, 500);
     private static final long MAX_APPLY_LAG_MILLIS = 1_000;
 
     /** The ways to replace a primary. */
@@ -44,58 +41,35 @@ final class Shard implements AutoCloseable {
         HUNG_DISK
     }
 
-    private final Path cairn;
-    private final boolean isGroup;
-    private final List<ServerProcess> nodes = new ArrayList<>();
-    private final List<Endpoint> endpoints = new ArrayList<>();
-    private final List<MemoryLimit> limits = new ArrayList<>();
+    private final Product cairn;
+    private final String mode;
+    private final LocalGroup group;
+    private final List<ServerProcess> nodes;
     private final Map<Long, Long> fullResyncsByPid = new HashMap<>();
     private String[] archiveDirectives = {};
 
-    Shard(Path cairn, boolean isGroup) {
+    /** Starts the nodes, each under a memory limit in MiB unless it is 0, and joins them. */
+    Shard(Fleet fleet, Product cairn, String mode, long megabytes, @Nullable String heap)
+            throws IOException, InterruptedException {
+        String directives = "--cluster-node-timeout 5000 --min-replicas-to-ack 1 --wal-segment-bytes 16mb"
+                + " --wal-retention-bytes 128mb --replaced-data-retention-seconds 600";
         this.cairn = cairn;
-        this.isGroup = isGroup;
+        this.mode = mode;
+        this.group = new LocalGroup(fleet, cairn.with(directives.split(" ")), mode, megabytes);
+        this.nodes = group.nodes();
+        if (heap != null) {
+            nodes.forEach(node -> node.environment("CAIRN_JAVA_OPTS", "-Xmx" + heap));
+        }
+        for (ServerProcess node : group.others(longLived())) {
+            SlowDisk.hangWhileExists(hangFile(node), node, fleet.scratch());
+        }
+        group.create();
+        awaitPrimary();
     }
 
     /** The word that begins the mode's directive, its command and its subcommand of {@code cairn}. */
     String mode() {
-        return isGroup ? "group" : "cluster";
-    }
-
-    /** Starts the nodes in subdirectories, each under a memory limit unless it is 0, and joins them. */
-    void create(Path directory, long memoryBytes, @Nullable String heap) throws IOException, InterruptedException {
-        List<Object> create = new ArrayList<>(List.of(mode(), "create"));
-        for (String name : List.of("a", "b", "c")) {
-            String directives = "--" + mode() + "-enabled yes --cluster-node-timeout 5000 --min-replicas-to-ack 1"
-                    + " --wal-segment-bytes 16mb --wal-retention-bytes 128mb --replaced-data-retention-seconds 600"
-                    + " --cluster-port " + ServerProcess.freePort();
-            int port = ServerProcess.freePort();
-            int clientPort = isGroup ? ServerProcess.freePort() : port;
-            directives += isGroup ? " --primary-port " + clientPort : "";
-            endpoints.add(new Endpoint("127.0.0.1", clientPort));
-            ServerProcess node = ServerProcess.peer(
-                    name,
-                    cairn.resolveSibling("cairn-server").toString(),
-                    directory.resolve(name),
-                    port,
-                    directives.split(" "));
-            nodes.add(node);
-            if (memoryBytes > 0) {
-                MemoryLimit limit = MemoryLimit.of("cairn-soak-" + name, memoryBytes);
-                limits.add(limit);
-                node.within(limit);
-            }
-            if (heap != null) {
-                node.environment("CAIRN_JAVA_OPTS", "-Xmx" + heap);
-            }
-            if (!node.equals(longLived())) {
-                SlowDisk.hangWhileExists(hangFile(node), node, new Scratch(directory));
-            }
-            node.start();
-            create.add("127.0.0.1:" + node.port());
-        }
-        tool(create.toArray()).orThrow();
-        awaitPrimary();
+        return mode;
     }
 
     /** Restarts all nodes, the first one with an archive, which therefore does not get the WAL of the initial load. */
@@ -111,9 +85,7 @@ final class Shard implements AutoCloseable {
 
     /** Stops the scheduled base backups, which would displace those that are followed by the WAL of the workload. */
     void stopBackups() {
-        try (Jedis jedis = longLived().client()) {
-            jedis.configSet("backup-interval", "0");
-        }
+        longLived().call("CONFIG", "SET", "backup-interval", "0");
     }
 
     List<ServerProcess> nodes() {
@@ -122,7 +94,7 @@ final class Shard implements AutoCloseable {
 
     /** The addresses for clients. In a group they are the primary ports, so the replicas relay. */
     List<Endpoint> endpoints() {
-        return endpoints;
+        return nodes.stream().map(group::endpoint).toList();
     }
 
     ServerProcess longLived() {
@@ -131,7 +103,7 @@ final class Shard implements AutoCloseable {
 
     /** Runs a subcommand of {@code cairn}. */
     Program tool(Object... arguments) throws IOException, InterruptedException {
-        return Program.run(Stream.concat(Stream.of(cairn), Stream.of(arguments)).toArray());
+        return cairn.tool(arguments);
     }
 
     /** Replaces the primary and waits until the shard is complete again. Returns the sequence of primaries. */
@@ -160,7 +132,9 @@ final class Shard implements AutoCloseable {
             } else {
                 stopCleanly(primary);
             }
-            await("a new primary", () -> nodes.stream().filter(Shard::isRunning).anyMatch(Shard::isPrimary));
+            await(
+                    "a new primary",
+                    () -> nodes.stream().filter(ServerProcess::isRunning).anyMatch(LocalGroup::isPrimary));
             primary.start();
         }
         return primaries + " -> " + awaitPrimary().name();
@@ -169,10 +143,9 @@ final class Shard implements AutoCloseable {
     /** Runs a manual failover unless the node is the primary already. It first gets a minute to reduce its apply lag. */
     void promote(ServerProcess node) throws IOException, InterruptedException {
         if (!awaitPrimary().equals(node)) {
-            within(CATCH_UP_NANOS, () -> hasLittleApplyLag(node)); // Under overload, only the pause lets it catch up.
-            try (Jedis jedis = node.client()) {
-                jedis.sendCommand(() -> ascii(mode()), "FAILOVER");
-            }
+            // Under overload, only the pause lets it catch up.
+            CATCH_UP.reaches(Poll.whenAnswered(() -> hasLittleApplyLag(node)));
+            node.call(mode(), "FAILOVER");
             await("a manual failover to promote node " + node.name(), () -> isPrimary(node));
         }
     }
@@ -184,20 +157,14 @@ final class Shard implements AutoCloseable {
 
     /** Waits for a primary for which both replicas count. */
     ServerProcess awaitPrimary() throws IOException, InterruptedException {
-        List<ServerProcess> found = new ArrayList<>();
-        await(
-                "a primary with two replicas",
-                () -> found.addAll(nodes.stream()
-                        .filter(node -> isPrimary(node) && "2".equals(node.info("replication", "counting_replicas")))
-                        .toList()));
-        return found.get(0);
+        return group.awaitPrimary();
     }
 
     /** Starts the nodes that are not running, and returns their names. */
     List<String> startStopped() throws IOException, InterruptedException {
         List<String> names = new ArrayList<>();
         for (ServerProcess node : nodes) {
-            if (!isRunning(node)) {
+            if (!node.isRunning()) {
                 node.start(node.equals(longLived()) ? archiveDirectives : new String[0]);
                 names.add(node.name());
             }
@@ -209,7 +176,7 @@ final class Shard implements AutoCloseable {
     void stop() throws IOException, InterruptedException {
         ServerProcess primary = awaitPrimary();
         fullResyncs();
-        nodes.stream().filter(node -> !node.equals(primary)).forEach(Shard::stopCleanly);
+        group.others(primary).forEach(Shard::stopCleanly);
         stopCleanly(primary);
     }
 
@@ -227,8 +194,8 @@ final class Shard implements AutoCloseable {
     /** Returns the full resyncs since the restart with an archive, including those of processes that have exited. */
     long fullResyncs() {
         for (ServerProcess node : nodes) {
-            if (isRunning(node)) {
-                fullResyncsByPid.put(node.pid(), Long.parseLong(String.valueOf(node.info("all", "sync_full"))));
+            if (node.isRunning()) {
+                fullResyncsByPid.put(node.pid(), node.number("all", "sync_full"));
             }
         }
         return fullResyncsByPid.values().stream().mapToLong(Long::longValue).sum();
@@ -236,48 +203,13 @@ final class Shard implements AutoCloseable {
 
     long oomKills() throws IOException {
         long kills = 0;
-        for (MemoryLimit limit : limits) {
-            kills += limit.kills();
+        for (ServerProcess node : nodes) {
+            kills += node.oomKills();
         }
         return kills;
     }
 
-    static boolean isPrimary(ServerProcess node) {
-        return "master".equals(node.info("replication", "role"));
-    }
-
-    private static boolean isRunning(ServerProcess node) {
-        return ProcessHandle.of(node.pid()).filter(ProcessHandle::isAlive).isPresent();
-    }
-
     static void await(String what, BooleanSupplier condition) throws IOException, InterruptedException {
-        if (!within(TIMEOUT_NANOS, condition)) {
-            throw new IOException("timed out waiting for " + what);
-        }
-    }
-
-    private static boolean within(long nanos, BooleanSupplier condition) throws InterruptedException {
-        for (long started = System.nanoTime(); System.nanoTime() - started < nanos; Thread.sleep(POLL_MILLIS)) {
-            if (holds(condition)) {
-                return true;
-            }
-        }
-        return false;
-    }
-
-    private static boolean holds(BooleanSupplier condition) {
-        try {
-            return condition.getAsBoolean();
-        } catch (JedisException e) {
-            return false; // A node is starting or changing its role.
-        }
-    }
-
-    @Override
-    public void close() throws IOException {
-        nodes.forEach(ServerProcess::close);
-        for (MemoryLimit limit : limits) {
-            limit.close();
-        }
+        POLL.await(what, Poll.whenAnswered(condition));
     }
 }

@@ -1,9 +1,16 @@
 package io.cairn.bench.soak;
 
+import static io.cairn.bench.report.Text.text;
+
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
+import io.cairn.bench.cluster.LocalGroup;
+import io.cairn.bench.process.Action;
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
+import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.Report;
 import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.soak.Shard.Failover;
@@ -22,17 +29,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 import redis.clients.jedis.Jedis;
 
 /**
@@ -44,7 +47,6 @@ import redis.clients.jedis.Jedis;
 @Command(
         name = "soak",
         mixinStandardHelpOptions = true,
-        sortOptions = false,
         showDefaultValues = true,
         description = {
             "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
@@ -53,16 +55,13 @@ import redis.clients.jedis.Jedis;
                     + " restore matches the primary. It needs cc, the permission to create cgroups, and disk space for"
                     + " about seven times the data."
         })
-public final class SoakCommand implements Callable<Integer> {
+public final class SoakCommand extends Benchmark {
     private static final long DEFAULT_MEGABYTES = 320;
     private static final Pattern LOG_PROBLEM =
             Pattern.compile("\\S+ \\S+ (WARN|ERROR) +.+? ([A-Z]\\w+ .*?)( \\w+=.*)?");
 
     /** The error that a primary is expected to log when its disk hangs. */
     private static final String STEP_DOWN = "ERROR StepDown unable to commit and answer";
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Option(names = "--cairn", description = "The command bin/cairn of an unpacked package. Default: this checkout")
     private @Nullable Path cairn;
@@ -108,29 +107,22 @@ public final class SoakCommand implements Callable<Integer> {
     private final Resources resources = new Resources();
     private int hungDisks;
 
-    @FunctionalInterface
-    private interface Step {
-        void run() throws IOException, InterruptedException;
-    }
-
     /** Loads the data, runs the workload, and verifies the result. */
     @Override
     public Integer call() throws IOException, InterruptedException {
-        if (!(minutes > 0) || rate < 1 || !(ratio > 0)) {
-            throw new ParameterException(spec.commandLine(), "--minutes, --rate and --ratio must be positive");
-        }
-        if (keptDirectory != null && Files.exists(keptDirectory)) {
-            throw new ParameterException(spec.commandLine(), "--dir " + keptDirectory + " already exists");
-        }
+        require(minutes > 0 && rate >= 1 && ratio > 0, "--minutes, --rate and --ratio must be positive");
+        require(keptDirectory == null || !Files.exists(keptDirectory), "--dir " + keptDirectory + " already exists");
         directory = keptDirectory == null ? Scratch.create().path() : keptDirectory.toAbsolutePath();
         Path launcher = cairn == null ? Scratch.root().resolve("bin/cairn") : cairn;
         long dataBytes = (long) (ratio * ((megabytes == 0 ? DEFAULT_MEGABYTES : megabytes) << 20));
         Report report = new Report("Cairn: soak test").fact("minutes", minutes);
         Workload workload = new Workload(dataBytes, interval(60, 12), seed, hasSearch);
-        try (Shard shard = new Shard(launcher.toRealPath(), isGroup)) {
+        Product product =
+                Product.baseline(launcher.toRealPath().resolve("../..").normalize());
+        try (Fleet fleet = new Fleet(directory)) {
             String memory = megabytes == 0 ? "no memory limit" : megabytes + " MiB per node";
-            print("%s, %s, seed %d, in %s", shard.tool("--version").orThrow(), memory, seed, directory);
-            shard.create(directory, megabytes << 20, heap);
+            print("%s, %s, seed %d, in %s", product.tool("--version").orThrow(), memory, seed, directory);
+            Shard shard = new Shard(fleet, product, isGroup ? "group" : "cluster", megabytes, heap);
             if (hasSearch) {
                 try (Jedis primary = shard.awaitPrimary().client()) {
                     Documents.createIndex(primary);
@@ -221,7 +213,7 @@ public final class SoakCommand implements Callable<Integer> {
             print(
                     "%s %s%s%s",
                     node.name(),
-                    Shard.isPrimary(node) ? "primary" : "replica",
+                    LocalGroup.isPrimary(node) ? "primary" : "replica",
                     resources.sampleProcess(node.name(), node.pid()),
                     resources.sampleDirectory(node.name(), node.directory()));
         }
@@ -245,11 +237,9 @@ public final class SoakCommand implements Callable<Integer> {
     /** Afterwards the data no longer changes. */
     private void awaitExpiry(Shard shard, long keys) throws IOException, InterruptedException {
         shard.promote(shard.longLived());
-        Shard.await("exactly the " + keys + " keys that were loaded", () -> {
-            try (Jedis jedis = shard.longLived().client()) {
-                return jedis.dbSize() == keys;
-            }
-        });
+        Shard.await(
+                "exactly the " + keys + " keys that were loaded",
+                () -> shard.longLived().keys() == keys);
         print("all keys with a short TTL have expired, and %,d remain", keys);
     }
 
@@ -337,7 +327,7 @@ public final class SoakCommand implements Callable<Integer> {
         }
     }
 
-    private void attempt(String name, Step step) throws InterruptedException {
+    private void attempt(String name, Action step) throws InterruptedException {
         try {
             step.run();
         } catch (IOException | RuntimeException e) {
@@ -352,8 +342,8 @@ public final class SoakCommand implements Callable<Integer> {
     }
 
     private void print(String format, Object... arguments) {
-        PrintWriter out = spec.commandLine().getOut();
-        String text = String.format(Locale.ROOT, format, arguments);
+        PrintWriter out = output();
+        String text = text(format, arguments);
         out.printf(Locale.ROOT, "%tT %s%n", LocalTime.now(ZoneId.systemDefault()), text);
         out.flush();
     }

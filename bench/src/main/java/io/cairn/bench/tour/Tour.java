@@ -1,13 +1,17 @@
 package io.cairn.bench.tour;
 
+import static io.cairn.bench.report.Text.text;
+
+import io.cairn.bench.process.Fleet;
+import io.cairn.bench.process.Poll;
+import io.cairn.bench.process.Product;
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
-import java.util.Objects;
-import java.util.stream.Stream;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.args.ClientType;
 import redis.clients.jedis.params.ClientKillParams;
@@ -21,16 +25,25 @@ import redis.clients.jedis.params.ClientKillParams;
  * <p><i>Confined to the main thread.</i>
  */
 public final class Tour {
-    private static final long SYNC_TIMEOUT_MILLIS = 180_000;
+    private static final Poll POLL = new Poll(180, 20);
 
-    private final Path root;
-    private final Path work;
+    private final Fleet fleet;
+    private final Product cairn;
+    private final ServerProcess first;
+    private final ServerProcess second;
+    private final ServerProcess third;
+    private final ServerProcess redis;
     private int step;
     private long stepStarted;
 
-    private Tour(Path root, Path work) {
-        this.root = root;
-        this.work = work;
+    private Tour(Fleet fleet, Product cairn) throws IOException, InterruptedException {
+        this.fleet = fleet;
+        this.cairn = cairn;
+        first = fleet.add(cairn.named("first"), 0);
+        second = fleet.add(cairn.named("second"), 0);
+        third = fleet.add(cairn.named("third"), 0);
+        // The default backlog of 1 MB is less than what is written while a replica restarts.
+        redis = fleet.add(Product.peer(null).with("--repl-backlog-size", "64mb"), 0);
     }
 
     /** Runs the tour; {@code args[0]} is the checkout. The temporary directory is kept on failure. */
@@ -38,8 +51,8 @@ public final class Tour {
         Path root = Path.of(args.length > 0 ? args[0] : ".").toAbsolutePath().normalize();
         Path work = Files.createTempDirectory("cairn-tour-");
         long started = System.nanoTime();
-        try {
-            new Tour(root, work).run();
+        try (Fleet fleet = new Fleet(work)) {
+            new Tour(fleet, Product.baseline(root)).run();
         } catch (Exception e) {
             System.out.println();
             System.out.println("TOUR FAILED: " + e.getMessage());
@@ -47,20 +60,12 @@ public final class Tour {
             e.printStackTrace(System.out);
             System.exit(1);
         }
-        delete(work);
+        Scratch.delete(work);
         System.out.printf(
                 Locale.ROOT,
                 "%nThe tour is done, every step passed (%d s).%n",
                 (System.nanoTime() - started) / 1_000_000_000);
         System.exit(0);
-    }
-
-    private static void delete(Path directory) throws IOException {
-        try (Stream<Path> all = Files.walk(directory)) {
-            for (Path path : all.sorted(java.util.Comparator.reverseOrder()).toList()) {
-                Files.delete(path);
-            }
-        }
     }
 
     private void step(String what) {
@@ -70,56 +75,26 @@ public final class Tour {
     }
 
     private void say(String format, Object... values) {
-        System.out.printf(
-                Locale.ROOT,
-                "    " + format + "  [%d ms]%n",
-                append(values, (System.nanoTime() - stepStarted) / 1_000_000));
-    }
-
-    private static Object[] append(Object[] values, Object last) {
-        Object[] all = java.util.Arrays.copyOf(values, values.length + 1);
-        all[values.length] = last;
-        return all;
-    }
-
-    private ServerProcess cairn(String name) throws IOException {
-        return ServerProcess.cairn(name, root, work.resolve(name), ServerProcess.freePort());
-    }
-
-    /** Enlarges the backlog, because the default of 1 MB is less than what is written while a replica restarts. */
-    private ServerProcess redis(String name) throws IOException {
-        return ServerProcess.redis(
-                name,
-                work.resolve(name),
-                ServerProcess.freePort(),
-                "--save",
-                "",
-                "--repl-diskless-sync-delay",
-                "0",
-                "--repl-backlog-size",
-                "64mb");
+        long millis = (System.nanoTime() - stepStarted) / 1_000_000;
+        System.out.printf(Locale.ROOT, "    %s  [%d ms]%n", text(format, values), millis);
     }
 
     private void run() throws Exception {
-        try (ServerProcess first = cairn("first");
-                ServerProcess second = cairn("second");
-                ServerProcess third = cairn("third");
-                ServerProcess redis = redis("redis")) {
-            load(first);
-            try (BackgroundWriter writer = new BackgroundWriter(first)) {
-                redisJoins(first, redis, writer);
-                cairnsJoin(first, second, third, writer);
-                replicasAreKilled(first, second, third, redis, writer);
-                primaryIsKilled(first, second, third, redis, writer);
-                primaryIsReplaced(first, second, third, redis, writer);
-            }
-            cairnFollowsRedis(redis);
+
+        load();
+        try (BackgroundWriter writer = new BackgroundWriter(first)) {
+            redisJoins(writer);
+            cairnsJoin(writer);
+            replicasAreKilled(writer);
+            primaryIsKilled(writer);
+            primaryIsReplaced(writer);
         }
+        cairnFollowsRedis();
     }
 
     // ---- the steps
 
-    private void load(ServerProcess first) throws Exception {
+    private void load() throws Exception {
         step("A primary, and the package index of this machine");
         say("Cairn started on port %d in %d ms", first.port(), first.start());
         int packages = 0;
@@ -138,7 +113,7 @@ public final class Tour {
         }
     }
 
-    private void redisJoins(ServerProcess first, ServerProcess redis, BackgroundWriter writer) throws Exception {
+    private void redisJoins(BackgroundWriter writer) throws Exception {
         step("A real redis-server joins as a replica while writes continue");
         redis.start("--replicaof", "127.0.0.1 " + first.port());
         awaitOnline(redis);
@@ -146,32 +121,21 @@ public final class Tour {
         requireEqual(first, redis, writer);
     }
 
-    private void cairnsJoin(ServerProcess first, ServerProcess second, ServerProcess third, BackgroundWriter writer)
-            throws Exception {
+    private void cairnsJoin(BackgroundWriter writer) throws Exception {
         step("A second Cairn joins by REPLICAOF, a third chains from the second");
         second.start();
-        try (Jedis jedis = second.client()) {
-            jedis.replicaof("127.0.0.1", first.port());
-        }
+        second.call("REPLICAOF", "127.0.0.1", first.port());
         awaitOnline(second);
         say("second is online");
         third.start();
-        try (Jedis jedis = third.client()) {
-            jedis.replicaof("127.0.0.1", second.port());
-        }
+        third.call("REPLICAOF", "127.0.0.1", second.port());
         awaitOnline(third);
         say("third is online");
         requireEqual(first, second, writer);
         requireEqual(first, third, writer);
     }
 
-    private void replicasAreKilled(
-            ServerProcess first,
-            ServerProcess second,
-            ServerProcess third,
-            ServerProcess redis,
-            BackgroundWriter writer)
-            throws Exception {
+    private void replicasAreKilled(BackgroundWriter writer) throws Exception {
         step("kill -9 of both Cairn replicas, and the link to the Redis replica is cut");
         long partialsBefore = partials(first);
         long fullBefore = fulls(first);
@@ -195,13 +159,7 @@ public final class Tour {
         requireEqual(first, redis, writer);
     }
 
-    private void primaryIsKilled(
-            ServerProcess first,
-            ServerProcess second,
-            ServerProcess third,
-            ServerProcess redis,
-            BackgroundWriter writer)
-            throws Exception {
+    private void primaryIsKilled(BackgroundWriter writer) throws Exception {
         step("kill -9 of the primary, under load");
         String idBefore = field(first, "master_replid");
         first.kill();
@@ -228,13 +186,7 @@ public final class Tour {
         requireEqual(first, redis, writer);
     }
 
-    private void primaryIsReplaced(
-            ServerProcess first,
-            ServerProcess second,
-            ServerProcess third,
-            ServerProcess redis,
-            BackgroundWriter writer)
-            throws Exception {
+    private void primaryIsReplaced(BackgroundWriter writer) throws Exception {
         step("Failover: second is promoted, and the others resume using its secondary replication ID");
         String oldId = field(first, "master_replid");
         writer.pause();
@@ -242,16 +194,12 @@ public final class Tour {
             awaitOffsets(first, second);
             awaitOffsets(first, redis);
             first.kill();
-            try (Jedis jedis = second.client()) {
-                jedis.replicaofNoOne();
-            }
+            second.call("REPLICAOF", "NO", "ONE");
             writer.follow(second);
         } finally {
             writer.resume();
         }
-        try (Jedis jedis = redis.client()) {
-            jedis.replicaof("127.0.0.1", second.port());
-        }
+        redis.call("REPLICAOF", "127.0.0.1", second.port());
         first.start("--replicaof", "127.0.0.1 " + second.port());
         awaitOnline(redis);
         awaitOnline(third);
@@ -269,13 +217,13 @@ public final class Tour {
         requireEqual(second, first, writer);
     }
 
-    private void cairnFollowsRedis(ServerProcess redis) throws Exception {
+    private void cairnFollowsRedis() throws Exception {
         step("The other way round: a fresh Cairn replicates from the real redis-server");
         try (Jedis jedis = redis.client()) {
             jedis.replicaofNoOne();
             jedis.set("written-on", "redis");
         }
-        try (ServerProcess fresh = cairn("fresh");
+        try (ServerProcess fresh = fleet.add(cairn.named("fresh"), 0);
                 BackgroundWriter writer = new BackgroundWriter(redis)) {
             fresh.start("--replicaof", "127.0.0.1 " + redis.port());
             awaitOnline(fresh);
@@ -330,25 +278,14 @@ public final class Tour {
     }
 
     private static void awaitOnline(ServerProcess replica) throws IOException, InterruptedException {
-        long deadline = System.currentTimeMillis() + SYNC_TIMEOUT_MILLIS;
-        while (!Objects.equals(replica.info("replication", "master_link_status"), "up")) {
-            if (System.currentTimeMillis() > deadline) {
-                throw new IOException(
-                        replica.name() + " is not online after " + SYNC_TIMEOUT_MILLIS + " ms, see " + replica.log());
-            }
-            Thread.sleep(50);
-        }
+        POLL.await(replica.name() + " to be online, see " + replica.log(), replica::isLinkUp);
     }
 
     private static void awaitOffsets(ServerProcess primary, ServerProcess replica)
             throws IOException, InterruptedException {
-        long deadline = System.currentTimeMillis() + SYNC_TIMEOUT_MILLIS;
-        while (!field(primary, "master_repl_offset").equals(field(replica, "slave_repl_offset"))) {
-            if (System.currentTimeMillis() > deadline) {
-                throw new IOException(replica.name() + " has not caught up with " + primary.name() + ": "
-                        + field(replica, "slave_repl_offset") + " of " + field(primary, "master_repl_offset"));
-            }
-            Thread.sleep(20);
+        if (!POLL.reaches(() -> primary.offset() == replica.applied())) {
+            throw new IOException(replica.name() + " has not caught up with " + primary.name() + ": "
+                    + replica.applied() + " of " + primary.offset());
         }
     }
 

@@ -1,4 +1,4 @@
-package io.cairn.bench.scale;
+package io.cairn.bench.process;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,13 +10,13 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class DatasetsTest {
+class ScratchTest {
     @Test
     void twoCopiesShareNoFile(@TempDir Path root) throws IOException {
         Path dataset = Files.createDirectory(root.resolve("dataset"));
         Path table = Files.writeString(dataset.resolve("1.sst"), "rows");
-        Datasets.copy(dataset, root.resolve("first"));
-        Datasets.copy(dataset, root.resolve("second"));
+        Scratch.copy(dataset, root.resolve("first"));
+        Scratch.copy(dataset, root.resolve("second"));
         assertTrue(Files.isSameFile(table, root.resolve("first/1.sst")));
         assertFalse(Files.isSameFile(table, root.resolve("second/1.sst")));
         assertEquals("rows", Files.readString(root.resolve("second/1.sst")));
