@@ -25,9 +25,13 @@ import io.cairn.bench.scale.SearchCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
 import io.cairn.bench.soak.SoakCommand;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
@@ -65,6 +69,8 @@ import picocli.CommandLine.Model.OptionSpec;
             LargeCommand.class
         })
 public final class Main {
+    private static final Set<String> NO_DEFAULT = Set.of("null", "false", "", "[]", "{}");
+
     private Main() {}
 
     /** Runs the given subcommand and exits with its status. */
@@ -90,6 +96,7 @@ public final class Main {
                 alias(new SoakCommand(), "--minutes=5 --heap=512m --memory=0 --ratio=0.2 --out=bench-report.html"));
         // Everything after "jmh" is for JMH.
         line.addSubcommand(new CommandLine(new JmhCommand()).setUnmatchedOptionsArePositionalParams(true));
+        line.getSubcommands().values().forEach(command -> describeDefaults(command.getCommandSpec()));
         line.registerConverter(SlowDisk.class, SlowDisk::parse);
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpAutoWidth(true);
@@ -109,5 +116,22 @@ public final class Main {
                 .description("An alias of " + alias.getCommandName() + " with the defaults " + defaults);
         return alias.setDefaultValueProvider(
                 argument -> argument instanceof OptionSpec option ? values.get(option.longestName()) : null);
+    }
+
+    /** Ends the description of each option with its default, unless the option or its command does that otherwise. */
+    private static void describeDefaults(CommandSpec command) {
+        for (OptionSpec option : List.copyOf(command.options())) {
+            OptionSpec.Builder copy = option.toBuilder();
+            String[] lines = copy.description();
+            Object value = copy.defaultValue() == null ? option.initialValue() : copy.defaultValue();
+            boolean isHidden =
+                    command.usageMessage().showDefaultValues() || option.showDefaultValue() == Visibility.NEVER;
+            if (!isHidden
+                    && !NO_DEFAULT.contains(String.valueOf(value))
+                    && !String.join("", lines).contains("Default:")) {
+                lines[lines.length - 1] += (lines.length == 1 ? " " : "%n") + "Default: ${DEFAULT-VALUE}";
+            }
+            command.remove(option).addOption(copy.description(lines).build()); // for all options, to keep their order
+        }
     }
 }

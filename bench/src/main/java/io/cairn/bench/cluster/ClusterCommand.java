@@ -36,41 +36,25 @@ public final class ClusterCommand extends Benchmark {
             names = "--parts",
             split = ",",
             defaultValue = "failover,cost,slots,move",
-            description =
-                    "What to measure; also synchronous, and relay for a standalone group. Default: ${DEFAULT-VALUE}")
+            description = "What to measure; also synchronous, and relay for a standalone group.")
     private List<String> parts = List.of();
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "20",
-            description = "Failovers of each cluster. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Failovers of each cluster.")
+    private int rounds = 20;
 
-    @Option(
-            names = "--requests",
-            defaultValue = "2000000",
-            description = "Requests per overhead measurement. Default: ${DEFAULT-VALUE}")
-    private int requests;
+    @Option(names = "--requests", description = "Requests per overhead measurement.")
+    private int requests = 2_000_000;
 
-    @Option(
-            names = "--moves",
-            defaultValue = "6",
-            description = "Slot migrations per server type, in alternating directions. Default: ${DEFAULT-VALUE}")
-    private int moves;
+    @Option(names = "--moves", description = "Slot migrations per server type, in alternating directions.")
+    private int moves = 6;
 
-    @Option(
-            names = "--keys",
-            defaultValue = "1000000",
-            description = "Keys with 100-byte values in the migrated slots. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Keys with 100-byte values in the migrated slots.")
+    private int keys = 1_000_000;
 
-    @Option(
-            names = "--megabytes",
-            defaultValue = "2048",
-            description = "Size of the migrated hash. Default: ${DEFAULT-VALUE}")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "Size of the migrated hash.")
+    private int megabytes = 2048;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     /** Runs the parts. */

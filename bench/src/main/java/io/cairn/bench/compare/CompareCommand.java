@@ -54,8 +54,7 @@ public final class CompareCommand extends Benchmark {
                     + " mset, lpush, lpop, rpop, lrange_100, sadd, spop, hset, hgetall, zadd, zpopmin, zrange, zscore,"
                     + " zrank, zcount, xadd, xlen, xrevrange, bf_add, del (one request per round, which deletes a set),"
                     + " and hset_grow, sadd_grow and zadd_grow, which start each round with an empty collection and draw"
-                    + " from that many elements."
-                    + " Default: ${DEFAULT-VALUE}")
+                    + " from that many elements.")
     private List<String> tests = List.of();
 
     @Option(
@@ -63,14 +62,11 @@ public final class CompareCommand extends Benchmark {
             split = ",",
             defaultValue = "0",
             description = "Size of the preloaded collection that each test uses (the number of keys for incr, mset and"
-                    + " hgetall). 0 runs redis-benchmark's built-in test. Default: ${DEFAULT-VALUE}")
+                    + " hgetall). 0 runs redis-benchmark's built-in test.")
     private List<Long> elements = List.of();
 
-    @Option(
-            names = "--requests",
-            defaultValue = "1000000",
-            description = "Requests per round of a test. Default: ${DEFAULT-VALUE}")
-    private int requests;
+    @Option(names = "--requests", description = "Requests per round of a test.")
+    private int requests = 1_000_000;
 
     @Option(
             names = "--mixes",
@@ -84,7 +80,7 @@ public final class CompareCommand extends Benchmark {
             names = "--distributions",
             split = ",",
             defaultValue = "uniform",
-            description = "Key distributions of the mixes: uniform, zipfian, latest. Default: ${DEFAULT-VALUE}")
+            description = "Key distributions of the mixes: uniform, zipfian, latest.")
     private List<Distribution> distributions = List.of();
 
     @Option(
@@ -92,56 +88,43 @@ public final class CompareCommand extends Benchmark {
             split = ",",
             defaultValue = "max",
             description = "Rates of the mixes. max: closed loop; a number: requests per second, with latency measured"
-                    + " from the scheduled time; 50%%: that share of the result of max. Default: ${DEFAULT-VALUE}")
+                    + " from the scheduled time; 50%%: that share of the result of max.")
     private List<String> rates = List.of();
 
-    @Option(
-            names = "--seconds",
-            defaultValue = "10",
-            description = "Time per round of --latency and of a mix. Default: ${DEFAULT-VALUE}")
-    private int seconds;
+    @Option(names = "--seconds", description = "Time per round of --latency and of a mix.")
+    private int seconds = 10;
 
     @Option(names = "--scan", description = "After loading, measure a SCAN of all keys.")
     private boolean scans;
 
-    @Option(
-            names = "--pipeline",
-            split = ",",
-            defaultValue = "1,16",
-            description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--pipeline", split = ",", defaultValue = "1,16", description = "Pipeline depth.")
     private List<Integer> pipelines = List.of();
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Measured rounds. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Measured rounds.")
+    private int rounds = 5;
 
-    @Option(
-            names = "--warmup",
-            defaultValue = "1",
-            description = "Warm-up rounds, which are not reported. Default: ${DEFAULT-VALUE}")
-    private int warmup;
+    @Option(names = "--warmup", description = "Warm-up rounds, which are not reported.")
+    private int warmup = 1;
 
     @Option(names = "--peer-warmup", description = "How many of them Redis and Valkey take part in. Default: all")
     private int peerWarmup = Integer.MAX_VALUE;
 
-    @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
-    private int clients;
+    @Option(names = "--clients", description = "Connections.")
+    private int clients = 50;
 
-    @Option(names = "--keys", defaultValue = "1000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Preloaded keys.")
+    private int keys = 1_000_000;
 
-    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 100;
 
     @Option(names = "--loaded", description = "The --against servers already have the keys.")
     private boolean areLoaded;
 
-    @Option(
-            names = "--settle",
-            defaultValue = "500",
-            description = "Idle milliseconds before each measurement. Default: ${DEFAULT-VALUE}")
-    private long settleMillis;
+    @Option(names = "--settle", description = "Idle milliseconds before each measurement.")
+    private long settleMillis = 500;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     @Option(names = "--chart", paramLabel = "FILE", description = "Also draw the results as SVG.")

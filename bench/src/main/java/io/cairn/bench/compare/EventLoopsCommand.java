@@ -60,40 +60,31 @@ public final class EventLoopsCommand extends Benchmark {
             description = "Numbers of event loops. Default: 1, 2, 4 and so on, and the number of CPUs")
     private List<Integer> loops = defaultLoops(Runtime.getRuntime().availableProcessors());
 
-    @Option(
-            names = "--mode",
-            defaultValue = "disk",
-            description = "disk, memory-wal or memory. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--mode", description = "disk, memory-wal or memory.")
     private String mode = "disk";
 
-    @Option(names = "--keys", defaultValue = "1000000", description = "Number of keys. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Number of keys.")
+    private int keys = 1_000_000;
 
-    @Option(names = "--size", defaultValue = "100", description = "Bytes per value. Default: ${DEFAULT-VALUE}")
-    private int valueBytes;
+    @Option(names = "--size", description = "Bytes per value.")
+    private int valueBytes = 100;
 
-    @Option(
-            names = "--clients",
-            defaultValue = "25",
-            description = "Connections per event loop. Default: ${DEFAULT-VALUE}")
-    private int clientsPerLoop;
+    @Option(names = "--clients", description = "Connections per event loop.")
+    private int clientsPerLoop = 25;
 
-    @Option(names = "--pipeline", defaultValue = "16", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
-    private int pipeline;
+    @Option(names = "--pipeline", description = "Pipeline depth.")
+    private int pipeline = 16;
 
-    @Option(
-            names = "--warmup",
-            defaultValue = "10",
-            description = "Seconds before the rounds. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--warmup", defaultValue = "10", description = "Seconds before the rounds.")
     private double warmupSeconds;
 
-    @Option(names = "--seconds", defaultValue = "5", description = "Duration of a round. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--seconds", defaultValue = "5", description = "Duration of a round.")
     private double seconds;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Rounds per result. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Rounds per result.")
+    private int rounds = 3;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     private long seed;

@@ -32,8 +32,7 @@ final class Servers {
             defaultValue = "disk,memory-wal,memory,redis",
             description =
                     "Servers to start: disk, memory-wal, memory, redis (the one on the PATH), or a Redis or Valkey"
-                            + " of cairn-peers, such as redis-8.6 or valkey-9.1. A peer has an AOF unless -memory is appended."
-                            + " Default: ${DEFAULT-VALUE}")
+                            + " of cairn-peers, such as redis-8.6 or valkey-9.1. A peer has an AOF unless -memory is appended.")
     private List<String> modes = List.of();
 
     @Option(
@@ -57,15 +56,13 @@ final class Servers {
     @Option(
             names = "--memory",
             paramLabel = "MIB",
-            defaultValue = "0",
-            description = "Memory limit of each Cairn server, including the page cache; 0 for none."
-                    + " Default: ${DEFAULT-VALUE}")
+            description = "Memory limit of each Cairn server, including the page cache; 0 for none.")
     private long megabytes;
 
     @Option(names = "--disk", defaultValue = "local", description = "The disk of Cairn: " + SlowDisk.FORMS)
     private SlowDisk disk = SlowDisk.LOCAL;
 
-    @Option(names = "--java-opts", defaultValue = "", description = "Additional JVM options for Cairn.")
+    @Option(names = "--java-opts", description = "Additional JVM options for Cairn.")
     private String javaOptions = "";
 
     private final List<Contender> contenders = new ArrayList<>();

@@ -11,20 +11,11 @@ import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * A JMH benchmark of the cost of a write without the network: batches of a hundred SETs, committed to the WAL and the
@@ -33,13 +24,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * <p><i>Confined to the benchmark's threads.</i>
  */
 @SuppressWarnings("NullAway.Init") // JMH runs the setup method first
-@State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Warmup(iterations = 3, time = 2)
-@Measurement(iterations = 5, time = 2)
-@Fork(1)
-public class Batches {
+public class Batches extends MicroBenchmark {
     private static final int KEYS = 200_000;
     private static final int COMMANDS = 100;
     private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);

@@ -6,19 +6,10 @@ import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * A JMH benchmark that appends one batch of requests to the WAL, syncing once per segment. Results are per request.
@@ -26,13 +17,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * <p><i>Confined to the benchmark's threads.</i>
  */
 @SuppressWarnings("NullAway.Init") // JMH runs the setup method first
-@State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Warmup(iterations = 3, time = 2)
-@Measurement(iterations = 5, time = 2)
-@Fork(1)
-public class LogAppend {
+public class LogAppend extends MicroBenchmark {
     private static final int REQUESTS = 100;
 
     private final ByteBuffer record = ByteBuffer.wrap(Sample.setRequests(REQUESTS));

@@ -9,19 +9,10 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import java.io.IOException;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
-import org.openjdk.jmh.annotations.BenchmarkMode;
-import org.openjdk.jmh.annotations.Fork;
-import org.openjdk.jmh.annotations.Measurement;
-import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.OutputTimeUnit;
-import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.TearDown;
-import org.openjdk.jmh.annotations.Warmup;
 
 /**
  * Row access on 200,000 keys in RocksDB: reads from the row cache, reads from the block cache, and batched writes.
@@ -30,13 +21,7 @@ import org.openjdk.jmh.annotations.Warmup;
  * <p><i>Confined to the benchmark's threads.</i>
  */
 @SuppressWarnings("NullAway.Init") // JMH runs the setup method first
-@State(Scope.Benchmark)
-@BenchmarkMode(Mode.AverageTime)
-@OutputTimeUnit(TimeUnit.NANOSECONDS)
-@Warmup(iterations = 3, time = 2)
-@Measurement(iterations = 5, time = 2)
-@Fork(1)
-public class Rows {
+public class Rows extends MicroBenchmark {
     private static final int KEYS = 200_000;
     private static final int BATCH = 100;
 

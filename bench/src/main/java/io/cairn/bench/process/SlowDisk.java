@@ -28,8 +28,7 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
 
     /** The forms that {@link #parse} accepts, as help text. */
     public static final String FORMS = "local, slow (1 ms per read and fsync), capped (slow, with at most 3,000"
-            + " operations and 125 MB per second) or READ_MICROS:SYNC_MICROS:IOPS:MB. All but local need cc."
-            + " Default: ${DEFAULT-VALUE}";
+            + " operations and 125 MB per second) or READ_MICROS:SYNC_MICROS:IOPS:MB. All but local need cc.";
 
     private static final SlowDisk SLOW = new SlowDisk(1000, 1000, 0, 0);
 

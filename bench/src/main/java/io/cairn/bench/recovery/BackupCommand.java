@@ -46,45 +46,35 @@ public final class BackupCommand extends Benchmark {
     private static final int REQUEST_BYTES = 50; // The size of a SET without its value.
     private static final Pattern LOG_BYTES = Pattern.compile("([0-9]+) bytes of log");
 
-    @Option(names = "--keys", defaultValue = "3000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Preloaded keys.")
+    private int keys = 3_000_000;
 
-    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 100;
 
-    @Option(
-            names = "--requests",
-            defaultValue = "1000000",
-            description = "SETs per CPU time measurement. Default: ${DEFAULT-VALUE}")
-    private int requests;
+    @Option(names = "--requests", description = "SETs per CPU time measurement.")
+    private int requests = 1_000_000;
 
     @Option(
             names = "--pipeline",
             split = ",",
             defaultValue = "1,16,1000",
-            description = "Pipeline depth of these SETs; 1000 uses one client and nearly incompressible values."
-                    + " Default: ${DEFAULT-VALUE}")
+            description = "Pipeline depth of these SETs; 1000 uses one client and nearly incompressible values.")
     private List<Integer> pipelines = List.of();
 
-    @Option(
-            names = "--window",
-            defaultValue = "5000",
-            description = "SETs per p99 sample, with and without a base backup. Default: ${DEFAULT-VALUE}")
-    private int window;
+    @Option(names = "--window", description = "SETs per p99 sample, with and without a base backup.")
+    private int window = 5000;
 
-    @Option(
-            names = "--megabytes",
-            defaultValue = "600",
-            description = "Amount of WAL that a restore replays. Default: ${DEFAULT-VALUE}")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "Amount of WAL that a restore replays.")
+    private int megabytes = 600;
 
     @Option(names = "--replica", description = "Measure only how long a replica takes to start from a base backup")
     private boolean measuresReplica;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Rounds per measurement. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Rounds per measurement.")
+    private int rounds = 3;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     /** Runs the rounds. */

@@ -33,7 +33,7 @@ import redis.clients.jedis.Jedis;
 public final class FirstSecondsCommand extends Benchmark {
     private static final int PIPELINE = 16;
 
-    @Option(names = "--server", defaultValue = "cairn", description = "cairn or redis. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--server", description = "cairn or redis.")
     private String server = "cairn";
 
     @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also measure another checkout of Cairn.")
@@ -43,16 +43,16 @@ public final class FirstSecondsCommand extends Benchmark {
             names = "--workloads",
             split = ",",
             defaultValue = "set,get,hset,sadd,incr",
-            description = "Tests of redis-benchmark. Default: ${DEFAULT-VALUE}")
+            description = "Tests of redis-benchmark.")
     private List<String> workloads = List.of();
 
-    @Option(names = "--keys", defaultValue = "1000000", description = "Keys, or elements. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Keys, or elements.")
+    private int keys = 1_000_000;
 
-    @Option(names = "--seconds", defaultValue = "10", description = "Duration of each phase. Default: ${DEFAULT-VALUE}")
-    private int seconds;
+    @Option(names = "--seconds", description = "Duration of each phase.")
+    private int seconds = 10;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     /** One second of a workload. */

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 import redis.clients.jedis.Jedis;
 
@@ -47,52 +48,45 @@ public final class FullSyncCommand extends Benchmark {
             names = "--pairs",
             split = ",",
             defaultValue = "redis-redis,cairn-cairn,redis-cairn,cairn-redis",
-            description = "Primary and replica. Default: ${DEFAULT-VALUE}")
+            description = "Primary and replica.")
     private List<String> pairs = List.of();
 
     @Option(
             names = "--keys",
             split = ",",
             defaultValue = "3000000",
-            description =
-                    "Keys of the primaries. With several ascending numbers, the data grows from one to the next. Default: ${DEFAULT-VALUE}")
+            description = "Keys of the primaries. With several ascending numbers, the data grows from one to the next.")
     private List<Long> keyCounts = List.of();
 
     @Option(names = "--json", description = "Use JSON documents of about 150 bytes as values.")
     private boolean json;
 
-    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 100;
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Synchronizations of each pair. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Synchronizations of each pair.")
+    private int rounds = 3;
 
-    @Option(
-            names = "--writers",
-            defaultValue = "0",
-            description = "Clients that write to the primary during the resync. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--writers", description = "Clients that write to the primary during the resync.")
     private int writers;
 
     @Option(
             names = "--rate",
-            defaultValue = "0",
+            showDefaultValue = Visibility.NEVER,
             description =
                     "Writes per second of all writers, of which there are 10 unless --writers is given; 0 for as many as possible.")
     private int rate;
 
     @Option(
             names = "--memory",
-            defaultValue = "0",
+            showDefaultValue = Visibility.NEVER,
             description = "Memory limit of each Cairn server in MiB, including page cache; 0 for none.")
     private long memoryMegabytes;
 
     @Option(names = "--copy", description = "Also time a copy of the Cairn primary's files over a socket.")
     private boolean copy;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     private static final int PACED_WRITERS = 10;

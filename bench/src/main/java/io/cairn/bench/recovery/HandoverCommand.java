@@ -44,29 +44,20 @@ public final class HandoverCommand extends Benchmark {
     private static final int CLIENTS = 50;
     private static final int COST_ROUNDS = 5;
 
-    @Option(
-            names = "--memory",
-            defaultValue = "512",
-            description = "Budget of each node in MiB. Default: ${DEFAULT-VALUE}")
-    private long memory;
+    @Option(names = "--memory", description = "Budget of each node in MiB.")
+    private long memory = 512;
 
-    @Option(
-            names = "--ratio",
-            defaultValue = "4",
-            description = "Data size divided by memory. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--ratio", defaultValue = "4", description = "Data size divided by memory.")
     private double ratio;
 
     @Option(names = "--disk", defaultValue = "slow", description = SlowDisk.FORMS)
     private SlowDisk disk = SlowDisk.LOCAL;
 
-    @Option(
-            names = "--warmup",
-            defaultValue = "120",
-            description = "Seconds of reads that warm both nodes. Default: ${DEFAULT-VALUE}")
-    private int warmup;
+    @Option(names = "--warmup", description = "Seconds of reads that warm both nodes.")
+    private int warmup = 120;
 
-    @Option(names = "--seconds", defaultValue = "10", description = "Duration of each phase. Default: ${DEFAULT-VALUE}")
-    private int seconds;
+    @Option(names = "--seconds", description = "Duration of each phase.")
+    private int seconds = 10;
 
     @Option(
             names = "--data",
@@ -74,7 +65,7 @@ public final class HandoverCommand extends Benchmark {
             description = "Keep the data there, and reuse it in later runs.")
     private @Nullable Path data;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     private long seed;

@@ -50,8 +50,7 @@ public final class PartialSyncCommand extends Benchmark {
             names = "--pairs",
             split = ",",
             defaultValue = "cairn-cairn,cairn-redis,redis-redis",
-            description =
-                    "Primary and replica, each cairn, redis, or aof for Redis with an AOF. Default: ${DEFAULT-VALUE}")
+            description = "Primary and replica, each cairn, redis, or aof for Redis with an AOF.")
     private List<String> pairs = List.of();
 
     @Option(names = "--peer", description = "The Redis of cairn-peers, such as redis-8.6. Default: the one on the PATH")
@@ -61,41 +60,28 @@ public final class PartialSyncCommand extends Benchmark {
             names = "--workloads",
             split = ",",
             defaultValue = "SET,HSET,ZADD",
-            description = "Writes to hot data that a suspended replica misses: ${COMPLETION-CANDIDATES}."
-                    + " Default: ${DEFAULT-VALUE}")
+            description = "Writes to hot data that a suspended replica misses: ${COMPLETION-CANDIDATES}.")
     private List<ApplyRates.Workload> workloads = List.of();
 
-    @Option(
-            names = "--keys",
-            defaultValue = "1000000",
-            description = "Hot keys or members; 0 skips these workloads. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Hot keys or members; 0 skips these workloads.")
+    private int keys = 1_000_000;
 
-    @Option(
-            names = "--reads",
-            defaultValue = "10000",
-            description = "Reads after a write, per round; 0 skips them. Default: ${DEFAULT-VALUE}")
-    private int reads;
+    @Option(names = "--reads", description = "Reads after a write, per round; 0 skips them.")
+    private int reads = 10_000;
 
-    @Option(
-            names = "--megabytes",
-            defaultValue = "300",
-            description = "Data written while the replica is disconnected; 0 skips that. Default: ${DEFAULT-VALUE}")
-    private int megabytes;
+    @Option(names = "--megabytes", description = "Data written while the replica is disconnected; 0 skips that.")
+    private int megabytes = 300;
 
-    @Option(names = "--size", defaultValue = "1000", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 1000;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Disconnects per replica. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Disconnects per replica.")
+    private int rounds = 3;
 
-    @Option(
-            names = "--stopped",
-            defaultValue = "8",
-            description = "Replicas that are stopped to measure memory; 0 skips it. Default: ${DEFAULT-VALUE}")
-    private int stopped;
+    @Option(names = "--stopped", description = "Replicas that are stopped to measure memory; 0 skips it.")
+    private int stopped = 8;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     private final Map<String, List<Return>> returns = new LinkedHashMap<>();

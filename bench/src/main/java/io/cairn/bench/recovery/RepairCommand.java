@@ -36,13 +36,13 @@ public final class RepairCommand extends Benchmark {
     private static final String MARKER = "in the corrupt block";
     private static final long SMALL_FILE_BYTES = 64 << 10;
 
-    @Option(names = "--keys", defaultValue = "5000000", description = "Keys. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", description = "Keys.")
+    private long keys = 5_000_000;
 
-    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 100;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     private final ResultTable results =

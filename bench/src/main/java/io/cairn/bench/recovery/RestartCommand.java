@@ -41,7 +41,7 @@ public final class RestartCommand extends Benchmark {
             names = "--servers",
             split = ",",
             defaultValue = "cairn,redis",
-            description = "cairn, redis (AOF everysec). Default: ${DEFAULT-VALUE}")
+            description = "cairn, redis (AOF everysec).")
     private List<String> servers = List.of();
 
     @Option(names = "--peer", description = "The Redis of cairn-peers, such as redis-8.6. Default: the one on the PATH")
@@ -53,22 +53,19 @@ public final class RestartCommand extends Benchmark {
             description = "Another checkout of Cairn, which takes turns with the servers.")
     private @Nullable Path baseline;
 
-    @Option(names = "--keys", defaultValue = "3000000", description = "Preloaded keys. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", description = "Preloaded keys.")
+    private long keys = 3_000_000;
 
-    @Option(names = "--size", defaultValue = "100", description = "Value size in bytes. Default: ${DEFAULT-VALUE}")
-    private int size;
+    @Option(names = "--size", description = "Value size in bytes.")
+    private int size = 100;
 
-    @Option(names = "--rounds", defaultValue = "3", description = "Kills of each server. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Kills of each server.")
+    private int rounds = 3;
 
-    @Option(
-            names = "--write-millis",
-            defaultValue = "3000",
-            description = "Write duration before each kill. Default: ${DEFAULT-VALUE}")
-    private long writeMillis;
+    @Option(names = "--write-millis", description = "Write duration before each kill.")
+    private long writeMillis = 3000;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     @Mixin

@@ -52,7 +52,7 @@ public final class SynchronousCommand extends Benchmark {
     private static final String ACK = "min-replicas-to-ack";
     private static final String LINEARIZABLE = "linearizable-reads";
 
-    @Option(names = "--redis", defaultValue = "redis-server", description = "Program. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--redis", description = "Program.")
     private String redis = "redis-server";
 
     @Option(names = "--baseline", description = "Another checkout of Cairn to measure without min-replicas-to-ack.")
@@ -64,16 +64,16 @@ public final class SynchronousCommand extends Benchmark {
     @Option(names = "--linearizable", description = "Instead, compare GET with and without linearizable-reads.")
     private boolean comparesReads;
 
-    @Option(names = "--keys", defaultValue = "100000", description = "Keys per workload. Default: ${DEFAULT-VALUE}")
-    private int keys;
+    @Option(names = "--keys", description = "Keys per workload.")
+    private int keys = 100_000;
 
-    @Option(names = "--rounds", defaultValue = "5", description = "Measured rounds. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Measured rounds.")
+    private int rounds = 5;
 
-    @Option(names = "--seconds", defaultValue = "2", description = "Duration of each run. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--seconds", defaultValue = "2", description = "Duration of each run.")
     private double seconds;
 
-    @Option(names = "--out", defaultValue = "bench-report.html", description = "Report file. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
     /**

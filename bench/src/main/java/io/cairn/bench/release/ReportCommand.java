@@ -48,10 +48,8 @@ public final class ReportCommand extends Benchmark {
     @Option(
             names = "--step-limit",
             paramLabel = "SECONDS",
-            defaultValue = "1800",
-            description =
-                    "Abort a step after this time, which includes loading its datasets. Default: ${DEFAULT-VALUE}")
-    private long limitSeconds;
+            description = "Abort a step after this time, which includes loading its datasets.")
+    private long limitSeconds = 1800;
 
     @Option(names = "--render", description = "Measure nothing, and only generate the pages from the data file.")
     private boolean onlyRenders;

@@ -46,8 +46,7 @@ public final class ApplicationsCommand extends Benchmark {
             names = "--kinds",
             split = ",",
             defaultValue = "strings,sessions,hashes,large-hashes,lists,sets,sorted-sets,streams,json",
-            description = "The datasets. There are also counters (INCR) and renewed-sessions (EXPIRE)."
-                    + " Default: ${DEFAULT-VALUE}")
+            description = "The datasets. There are also counters (INCR) and renewed-sessions (EXPIRE).")
     private List<DataKind> kinds = List.of();
 
     @Option(
@@ -65,17 +64,15 @@ public final class ApplicationsCommand extends Benchmark {
                 "zipf, uniform: half such reads and half updates.",
                 "commands: other single commands, such as HGET and HINCRBY.",
                 "load: new keys, which are added to the dataset.",
-                "hot: HINCRBY and ZINCRBY on keys that fit in memory, whatever the --kinds.",
-                "Default: ${DEFAULT-VALUE}"
+                "hot: HINCRBY and ZINCRBY on keys that fit in memory, whatever the --kinds."
             })
     private List<Part> parts = List.of();
 
     @Option(
             names = "--keys",
-            defaultValue = "1100000",
-            description = "Keys of 1 KB per dataset; large-hashes has a tenth as many, and counters 16 times as"
-                    + " many. Default: ${DEFAULT-VALUE}")
-    private int keys;
+            description =
+                    "Keys of 1 KB per dataset; large-hashes has a tenth as many, and counters 16 times as" + " many.")
+    private int keys = 1_100_000;
 
     @Option(names = "--disk", split = ",", defaultValue = "local", description = "The disks: " + SlowDisk.FORMS)
     private List<SlowDisk> disks = List.of();
@@ -87,56 +84,42 @@ public final class ApplicationsCommand extends Benchmark {
                     + " as those of the baseline.")
     private @Nullable Path writtenBy;
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Rounds of --seconds per workload and server. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Rounds of --seconds per workload and server.")
+    private int rounds = 3;
 
-    @Option(names = "--resync-rounds", defaultValue = "3", description = "Rounds of resyncs. Default: ${DEFAULT-VALUE}")
-    private int resyncRounds;
+    @Option(names = "--resync-rounds", description = "Rounds of resyncs.")
+    private int resyncRounds = 3;
 
     @Option(
             names = "--resync-limit",
             paramLabel = "SECONDS",
-            defaultValue = "120",
-            description = "Abandon a resync after this time, and estimate its rate from its progress. Default:"
-                    + " ${DEFAULT-VALUE}")
-    private int resyncLimitSeconds;
+            description = "Abandon a resync after this time, and estimate its rate from its progress.")
+    private int resyncLimitSeconds = 120;
 
-    @Option(
-            names = "--missed-writes",
-            defaultValue = "100000",
-            description = "The updates before a partial resync. Default: ${DEFAULT-VALUE}")
-    private long missedWrites;
+    @Option(names = "--missed-writes", description = "The updates before a partial resync.")
+    private long missedWrites = 100_000;
 
-    @Option(
-            names = "--backlog-writes",
-            defaultValue = "300000",
-            description = "The updates of the part backlog. Default: ${DEFAULT-VALUE}")
-    private long backlogWrites;
+    @Option(names = "--backlog-writes", description = "The updates of the part backlog.")
+    private long backlogWrites = 300_000;
 
-    @Option(
-            names = "--lag-bytes",
-            defaultValue = "40000000",
-            description = "The unapplied WAL of the part lagging. Default: ${DEFAULT-VALUE}")
-    private long lagBytes;
+    @Option(names = "--lag-bytes", description = "The unapplied WAL of the part lagging.")
+    private long lagBytes = 40_000_000;
 
-    @Option(names = "--hot-keys", defaultValue = "5000", description = "Hot keys per size. Default: ${DEFAULT-VALUE}")
-    private long hotKeys;
+    @Option(names = "--hot-keys", description = "Hot keys per size.")
+    private long hotKeys = 5000;
 
     @Option(
             names = "--hot-sizes",
             split = ",",
             defaultValue = "300,1000,1800,3800",
-            description = "Their sizes in bytes, in elements of 100 bytes. Default: ${DEFAULT-VALUE}")
+            description = "Their sizes in bytes, in elements of 100 bytes.")
     private List<Integer> hotSizes = List.of();
 
-    @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
-    private int connections;
+    @Option(names = "--clients", description = "Connections.")
+    private int connections = 50;
 
-    @Option(names = "--pipeline", defaultValue = "16", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
-    private int pipeline;
+    @Option(names = "--pipeline", description = "Pipeline depth.")
+    private int pipeline = 16;
 
     @Mixin
     private TestbedOptions options = new TestbedOptions();

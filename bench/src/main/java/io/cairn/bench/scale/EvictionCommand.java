@@ -37,30 +37,18 @@ public final class EvictionCommand extends Benchmark {
                 "rate: SET of new keys at the limit, and without a limit.",
                 "misses: against Redis with as many keys, at --small-limit.",
                 "hits: against Redis in the same memory.",
-                "keys: memory and precision with --keys small keys.",
-                "Default: ${DEFAULT-VALUE}"
+                "keys: memory and precision with --keys small keys."
             })
     private List<Part> parts = List.of();
 
-    @Option(
-            names = "--limit",
-            paramLabel = "MIB",
-            defaultValue = "4096",
-            description = "maxdisk. Default: ${DEFAULT-VALUE}")
-    private long limitMegabytes;
+    @Option(names = "--limit", paramLabel = "MIB", description = "maxdisk.")
+    private long limitMegabytes = 4096;
 
-    @Option(
-            names = "--small-limit",
-            paramLabel = "MIB",
-            defaultValue = "16",
-            description = "maxdisk of the part misses. Default: ${DEFAULT-VALUE}")
-    private long smallLimitMegabytes;
+    @Option(names = "--small-limit", paramLabel = "MIB", description = "maxdisk of the part misses.")
+    private long smallLimitMegabytes = 16;
 
-    @Option(
-            names = "--keys",
-            defaultValue = "48000000",
-            description = "Keys of the part keys. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", description = "Keys of the part keys.")
+    private long keys = 48_000_000;
 
     @Mixin
     private TestbedOptions options = new TestbedOptions();

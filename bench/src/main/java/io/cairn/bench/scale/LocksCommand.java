@@ -51,13 +51,12 @@ public final class LocksCommand extends Benchmark {
             description = {
                 "cached: GET and SET of a sixteenth of the keys, in 4,096 MiB.",
                 "cold: GET and SET of all keys.",
-                "hashes: HSET on a sixteenth as many hashes of 1 KB.",
-                "Default: ${DEFAULT-VALUE}"
+                "hashes: HSET on a sixteenth as many hashes of 1 KB."
             })
     private List<Part> parts = List.of();
 
-    @Option(names = "--keys", defaultValue = "16000000", description = "Small keys. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", description = "Small keys.")
+    private long keys = 16_000_000;
 
     @Option(names = "--pipelines", split = ",", defaultValue = "16,1", description = "Default: ${DEFAULT-VALUE}")
     private List<Integer> pipelines = List.of();

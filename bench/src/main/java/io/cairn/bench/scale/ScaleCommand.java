@@ -52,8 +52,7 @@ public final class ScaleCommand extends Benchmark {
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "catchup: a killed replica with the last of --keys makes up --missed overwrites; Cairn only.",
                 "largest: overwrites, kill -9, GET, full resync and backup; Cairn only.",
-                "none: only draw the --chart.",
-                "Default: ${DEFAULT-VALUE}"
+                "none: only draw the --chart."
             })
     private List<Part> parts = List.of();
 
@@ -61,7 +60,7 @@ public final class ScaleCommand extends Benchmark {
             names = "--keys",
             split = ",",
             defaultValue = "1600000,8000000,16000000,48000000",
-            description = "The sizes of the part keys. Default: ${DEFAULT-VALUE}")
+            description = "The sizes of the part keys.")
     private List<Long> keys = List.of();
 
     @Option(
@@ -69,91 +68,70 @@ public final class ScaleCommand extends Benchmark {
             split = ",",
             defaultValue = "get,absent,new,existing,after",
             description = "Its workloads: GET of existing and of absent keys, SET of new and of existing keys, and GET"
-                    + " after those. Default: ${DEFAULT-VALUE}")
+                    + " after those.")
     private Set<ManyKeys.Workload> workloads = Set.of();
 
-    @Option(
-            names = "--rounds",
-            defaultValue = "3",
-            description = "Its rounds of --seconds per workload and server. Default: ${DEFAULT-VALUE}")
-    private int rounds;
+    @Option(names = "--rounds", description = "Its rounds of --seconds per workload and server.")
+    private int rounds = 3;
 
-    @Option(
-            names = "--grown-keys",
-            split = ",",
-            defaultValue = "8000000",
-            description = "The sizes of the part grown. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--grown-keys", split = ",", defaultValue = "8000000", description = "The sizes of the part grown.")
     private List<Long> grownKeys = List.of();
 
     @Option(
             names = "--grown-order",
             defaultValue = "random",
-            description = "The order of its keys: random, or sorted, which is faster. Default: ${DEFAULT-VALUE}")
+            description = "The order of its keys: random, or sorted, which is faster.")
     private ManyKeys.Order order = ManyKeys.Order.RANDOM;
 
-    @Option(
-            names = "--hot-among",
-            defaultValue = "16000000",
-            description = "The keys of the part hot, and also its fields. Default: ${DEFAULT-VALUE}")
-    private long hotAmong;
+    @Option(names = "--hot-among", description = "The keys of the part hot, and also its fields.")
+    private long hotAmong = 16_000_000;
 
-    @Option(names = "--hot-small", defaultValue = "50000", description = "The small hot set. Default: ${DEFAULT-VALUE}")
-    private long hotSmall;
+    @Option(names = "--hot-small", description = "The small hot set.")
+    private long hotSmall = 50_000;
 
-    @Option(
-            names = "--hot-large",
-            defaultValue = "2500000",
-            description = "The large hot set. Default: ${DEFAULT-VALUE}")
-    private long hotLarge;
+    @Option(names = "--hot-large", description = "The large hot set.")
+    private long hotLarge = 2_500_000;
 
     @Option(
             names = "--hot-phases",
             split = ",",
             defaultValue = "keys,scan,fields,keys",
-            description = "The sequence of hot sets and SCANs on one node. Default: ${DEFAULT-VALUE}")
+            description = "The sequence of hot sets and SCANs on one node.")
     private List<HotSets.Phase> phases = List.of();
 
-    @Option(names = "--json-keys", defaultValue = "900000", description = "The JSON values. Default: ${DEFAULT-VALUE}")
-    private long jsonKeys;
+    @Option(names = "--json-keys", description = "The JSON values.")
+    private long jsonKeys = 900_000;
 
     @Option(
             names = "--documents",
             split = ",",
             defaultValue = "20000,2600000",
-            description = "The sizes of the part documents, which runs in 256 MiB. Default: ${DEFAULT-VALUE}")
+            description = "The sizes of the part documents, which runs in 256 MiB.")
     private List<Long> documents = List.of();
 
-    @Option(
-            names = "--overwritten-keys",
-            defaultValue = "2000000",
-            description = "The keys of the part overwrites. Default: ${DEFAULT-VALUE}")
-    private long overwrittenKeys;
+    @Option(names = "--overwritten-keys", description = "The keys of the part overwrites.")
+    private long overwrittenKeys = 2_000_000;
 
     @Option(
             names = "--overwrite-periods",
-            defaultValue = "4",
             description = "Its measured periods, after two of warm-up. Each has half as many SETs as there are keys."
-                    + " With --write-seconds, one period of that duration replaces them. Default: ${DEFAULT-VALUE}")
-    private int overwritePeriods;
+                    + " With --write-seconds, one period of that duration replaces them.")
+    private int overwritePeriods = 4;
 
-    @Option(
-            names = "--largest-keys",
-            defaultValue = "200000000",
-            description = "The keys of the part largest. Default: ${DEFAULT-VALUE}")
-    private long largestKeys;
+    @Option(names = "--largest-keys", description = "The keys of the part largest.")
+    private long largestKeys = 200_000_000;
 
     @Option(
             names = "--missed",
-            defaultValue = "5000000",
             description = "The overwrites of the part catchup, which reports the rate after --write-seconds at the"
-                    + " latest. Default: ${DEFAULT-VALUE}")
-    private long missed;
+                    + " latest.")
+    private long missed = 5_000_000;
 
-    @Option(names = "--clients", defaultValue = "50", description = "Connections. Default: ${DEFAULT-VALUE}")
-    private int connections;
+    @Option(names = "--clients", description = "Connections.")
+    private int connections = 50;
 
-    @Option(names = "--pipeline", defaultValue = "16", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
-    private int pipeline;
+    @Option(names = "--pipeline", description = "Pipeline depth.")
+    private int pipeline = 16;
 
     @Option(names = "--disk", defaultValue = "local", description = "The disk: " + SlowDisk.FORMS)
     private SlowDisk disk = SlowDisk.LOCAL;

@@ -49,76 +49,48 @@ public final class SearchCommand extends Benchmark {
                 "isolation: the latency of an unrelated SET during an import of texts.",
                 "expire: the rate of EXPIRE on keys with vectors.",
                 "recovery: the time until many indexes answer after kill -9.",
-                "tags: the latency of a search by two tags on a cached index, in 2048 MiB.",
-                "Default: ${DEFAULT-VALUE}"
+                "tags: the latency of a search by two tags on a cached index, in 2048 MiB."
             })
     private List<Part> parts = List.of();
 
     @Option(
             names = "--documents",
-            defaultValue = "5000000",
-            description =
-                    "Documents of the parts build and queries, rounded up to a multiple of 5000. Default: ${DEFAULT-VALUE}")
-    private long documents;
+            description = "Documents of the parts build and queries, rounded up to a multiple of 5000.")
+    private long documents = 5_000_000;
 
     @Option(names = "--lucene-documents", description = "How many of them Lucene alone indexes. Default: all")
     private @Nullable Long luceneDocuments;
 
-    @Option(
-            names = "--small-documents",
-            defaultValue = "200000",
-            description = "Documents of the parts writes, compare and tags. Default: ${DEFAULT-VALUE}")
-    private long smallDocuments;
+    @Option(names = "--small-documents", description = "Documents of the parts writes, compare and tags.")
+    private long smallDocuments = 200_000;
 
-    @Option(
-            names = "--clients",
-            split = ",",
-            defaultValue = "1,16",
-            description = "Connections of the part compare. Default: ${DEFAULT-VALUE}")
+    @Option(names = "--clients", split = ",", defaultValue = "1,16", description = "Connections of the part compare.")
     private List<Integer> clients = List.of();
 
-    @Option(
-            names = "--vectors",
-            defaultValue = "100000",
-            description = "The number of vectors. Default: ${DEFAULT-VALUE}")
-    private long vectors;
+    @Option(names = "--vectors", description = "The number of vectors.")
+    private long vectors = 100_000;
 
-    @Option(
-            names = "--dimensions",
-            defaultValue = "384",
-            description = "Their dimensions, up to 4000. Default: ${DEFAULT-VALUE}")
-    private int dimensions;
+    @Option(names = "--dimensions", description = "Their dimensions, up to 4000.")
+    private int dimensions = 384;
 
-    @Option(
-            names = "--ef-construction",
-            defaultValue = "200",
-            description = "EF_CONSTRUCTION of the graph. Default: ${DEFAULT-VALUE}")
-    private int efConstruction;
+    @Option(names = "--ef-construction", description = "EF_CONSTRUCTION of the graph.")
+    private int efConstruction = 200;
 
     @Option(
             names = "--ef-runtime",
             split = ",",
             defaultValue = "10,40,100",
-            description = "The values of EF_RUNTIME to measure. Default: ${DEFAULT-VALUE}")
+            description = "The values of EF_RUNTIME to measure.")
     private List<Integer> efRuntimes = List.of();
 
-    @Option(
-            names = "--expiring-keys",
-            defaultValue = "10000",
-            description = "Keys of the part expire. Default: ${DEFAULT-VALUE}")
-    private long expiringKeys;
+    @Option(names = "--expiring-keys", description = "Keys of the part expire.")
+    private long expiringKeys = 10_000;
 
-    @Option(
-            names = "--indexes",
-            defaultValue = "500",
-            description = "Indexes of the part recovery. Default: ${DEFAULT-VALUE}")
-    private int indexes;
+    @Option(names = "--indexes", description = "Indexes of the part recovery.")
+    private int indexes = 500;
 
-    @Option(
-            names = "--recovery-seconds",
-            defaultValue = "60",
-            description = "The longest time that it waits for them. Default: ${DEFAULT-VALUE}")
-    private int recoverySeconds;
+    @Option(names = "--recovery-seconds", description = "The longest time that it waits for them.")
+    private int recoverySeconds = 60;
 
     @Mixin
     private TestbedOptions options = new TestbedOptions();

@@ -50,34 +50,27 @@ public final class SlowDiskCommand extends Benchmark {
                 "collections: one large hash and one large sorted set.",
                 "replica: apply rate and lag under HINCRBYs on hashes of 1 KB; Cairn only.",
                 "recovery: their replay after kill -9; Cairn only.",
-                "cap: GET of small keys on the disk 'capped', also beside a scrub and compactions.",
-                "Default: ${DEFAULT-VALUE}"
+                "cap: GET of small keys on the disk 'capped', also beside a scrub and compactions."
             })
     private List<Part> parts = List.of();
 
     @Option(names = "--disk", split = ",", defaultValue = "local,slow", description = "The disks: " + SlowDisk.FORMS)
     private List<SlowDisk> disks = List.of();
 
-    @Option(names = "--hashes", defaultValue = "1500000", description = "Hashes of 1 KB. Default: ${DEFAULT-VALUE}")
-    private long hashCount;
+    @Option(names = "--hashes", description = "Hashes of 1 KB.")
+    private long hashCount = 1_500_000;
 
-    @Option(
-            names = "--elements",
-            defaultValue = "5000000",
-            description = "Elements of each large collection. Default: ${DEFAULT-VALUE}")
-    private long elements;
+    @Option(names = "--elements", description = "Elements of each large collection.")
+    private long elements = 5_000_000;
 
-    @Option(
-            names = "--keys",
-            defaultValue = "16000000",
-            description = "Keys of the part cap. Default: ${DEFAULT-VALUE}")
-    private long keys;
+    @Option(names = "--keys", description = "Keys of the part cap.")
+    private long keys = 16_000_000;
 
-    @Option(names = "--clients", defaultValue = "200", description = "Connections. Default: ${DEFAULT-VALUE}")
-    private int connections;
+    @Option(names = "--clients", description = "Connections.")
+    private int connections = 200;
 
-    @Option(names = "--pipeline", defaultValue = "1", description = "Pipeline depth. Default: ${DEFAULT-VALUE}")
-    private int pipeline;
+    @Option(names = "--pipeline", description = "Pipeline depth.")
+    private int pipeline = 1;
 
     @Mixin
     private TestbedOptions options = new TestbedOptions();

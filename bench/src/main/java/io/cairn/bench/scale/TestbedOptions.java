@@ -29,7 +29,7 @@ final class TestbedOptions {
             names = "--servers",
             split = ",",
             defaultValue = "cairn,kvrocks",
-            description = "The servers to measure; Kvrocks is downloaded on first use. Default: ${DEFAULT-VALUE}")
+            description = "The servers to measure; Kvrocks is downloaded on first use.")
     private List<Server> servers = List.of();
 
     @Option(names = "--baseline", paramLabel = "CHECKOUT", description = "Also measure another checkout of Cairn.")
@@ -63,14 +63,11 @@ final class TestbedOptions {
     @Nullable
     Long megabytes;
 
-    @Option(names = "--seconds", defaultValue = "10", description = "Time per workload. Default: ${DEFAULT-VALUE}")
-    int seconds;
+    @Option(names = "--seconds", description = "Time per workload.")
+    int seconds = 10;
 
-    @Option(
-            names = "--warmup",
-            defaultValue = "5",
-            description = "Seconds of unmeasured reads after a server starts. Default: ${DEFAULT-VALUE}")
-    int warmupSeconds;
+    @Option(names = "--warmup", description = "Seconds of unmeasured reads after a server starts.")
+    int warmupSeconds = 5;
 
     @Option(names = "--peer-warmup", description = "The same for Kvrocks, which has no JIT compiler. Default: --warmup")
     private @Nullable Integer peerWarmupSeconds;
@@ -80,14 +77,11 @@ final class TestbedOptions {
             split = ",",
             defaultValue = "8,16,64",
             description = "The numbers of workers of which Kvrocks gets the fastest, where servers take turns on a"
-                    + " dataset. Without a warm-up there is no trial, and it gets the first. Default: ${DEFAULT-VALUE}")
+                    + " dataset. Without a warm-up there is no trial, and it gets the first.")
     List<Integer> peerWorkers = List.of();
 
-    @Option(
-            names = "--write-seconds",
-            defaultValue = "60",
-            description = "Time per workload of sustained writes. Default: ${DEFAULT-VALUE}")
-    int writeSeconds;
+    @Option(names = "--write-seconds", description = "Time per workload of sustained writes.")
+    int writeSeconds = 60;
 
     @Mixin
     FigureFile figures = new FigureFile();
