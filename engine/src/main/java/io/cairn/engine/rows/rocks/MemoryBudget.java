@@ -11,7 +11,7 @@ import java.lang.management.ManagementFactory;
  * <pre>
  *   the JVM itself   128 MiB
  *   of the rest      heap 30%
- *   of the rest      write buffer an eighth, up to 20 MiB per CPU (160 to 640); the remainder is the {@link MemoryPool}
+ *   of the rest      write buffer an eighth, up to 20 MiB per CPU (160 to 320); the remainder is the {@link MemoryPool}
  * </pre>
  *
  * <p>The heap size is fixed at process start, where the launcher takes it from {@link #heapLimit}. If it was sized
@@ -38,10 +38,13 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     private static final long WRITE_BUFFER_BYTES_PER_CPU = 20 * MIB;
     private static final int HEAP_PERCENT = 30;
 
-    /** The write buffer is sized for this range of CPUs. A larger one would prolong the recovery after a crash. */
+    /** The write buffer is sized for this range of CPUs. The default reserve of disk space must hold two memtables. */
     private static final int MIN_WRITING_CPUS = 8;
 
-    private static final int MAX_WRITING_CPUS = 32;
+    private static final int MAX_WRITING_CPUS = 16;
+
+    /** Level 0 can hold about a hundred memtables, which should be a small part of the disk. */
+    private static final int MEMTABLES_PER_DISK = 1000;
 
     /** The threads for this many CPUs fit into any budget. */
     private static final int ALWAYS_USABLE_CPUS = 4;
@@ -158,6 +161,12 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         long memtables = Math.min(memtableBytes, maxMemtableBytes()) / 2 * 5;
         return new MemoryBudget(
                 bytes, heapBytes, memtables, Math.max(MIN_POOL_BYTES, poolBytes + writeBufferBytes - memtables), cpus);
+    }
+
+    /** Returns the budget with memtables that exceed those for few CPUs only as far as this disk space allows. */
+    public MemoryBudget withMemtablesForDisk(long diskBytes) {
+        long maxBytes = Math.max(MIN_WRITING_CPUS * WRITE_BUFFER_BYTES_PER_CPU * 2 / 5, diskBytes / MEMTABLES_PER_DISK);
+        return memtableBytes() <= maxBytes ? this : withMemtableBytes(maxBytes);
     }
 
     /** Returns the budget with a pool that is no larger than the given size, unless that is too small to work. */

@@ -24,7 +24,7 @@ class MemoryBudgetTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"16384, 2, 2, 64", "16384, 16, 16, 128", "16384, 96, 96, 256", "1024, 96, 8, 31", "256, 96, 4, 4"})
+    @CsvSource({"16384, 2, 2, 64", "16384, 16, 16, 128", "16384, 96, 96, 128", "1024, 96, 8, 31", "256, 96, 4, 4"})
     void threadsAndMemtablesFollowTheCpusAsFarAsTheMemoryAllows(
             long mebibytes, int available, int used, int memtableMebibytes) {
         long bytes = mebibytes * MIB;
@@ -32,6 +32,8 @@ class MemoryBudgetTest {
         assertEquals(Math.max(3, used), RocksOptions.defaults(budget).backgroundJobs());
         assertEquals(memtableMebibytes, budget.memtableBytes() / MIB);
         assertEquals(bytes, sum(budget));
+        assertEquals(budget, budget.withMemtablesForDisk(200_000 * MIB));
+        assertTrue(budget.withMemtablesForDisk(20_000 * MIB).memtableBytes() <= 64 * MIB);
     }
 
     @Test

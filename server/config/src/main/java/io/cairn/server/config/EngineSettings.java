@@ -17,6 +17,7 @@ import io.cairn.platform.Platform;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.WalOptions;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -87,11 +88,22 @@ public final class EngineSettings {
         try {
             MemoryBudget budget = configuredBudget();
             long memtableBytes = number(Directives.ROCKS_MEMTABLE);
-            MemoryBudget divided = memtableBytes == 0 ? budget : budget.withMemtableBytes(memtableBytes);
+            MemoryBudget divided = memtableBytes == 0
+                    ? budget.withMemtablesForDisk(diskBytes())
+                    : budget.withMemtableBytes(memtableBytes);
             return divided.withPoolOfAtMost(orElse(Directives.MAXMEMORY, Long.MAX_VALUE));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(String.valueOf(e.getMessage()));
         }
+    }
+
+    /** The space that the data may take. The directory need not exist yet. */
+    private long diskBytes() {
+        File existing = new File(configuration.text(Directives.DIR)).getAbsoluteFile();
+        while (!existing.exists() && existing.getParentFile() != null) {
+            existing = existing.getParentFile();
+        }
+        return Math.min(existing.getTotalSpace(), orElse(Directives.MAXDISK, Long.MAX_VALUE));
     }
 
     /**
