@@ -498,7 +498,7 @@ class FormerVersionIT {
         return digest(in.resolve("dump.rdb"));
     }
 
-    private static DumpDigest.Sum digest(Path dump) throws IOException {
+    static DumpDigest.Sum digest(Path dump) throws IOException {
         DumpDigest digest = new DumpDigest();
         RdbFile.load(dump, digest, RdbEvents.NONE, RdbReadOptions.DEFAULT.withDatabases(300));
         return digest.sum();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.NumberedKeys;
@@ -17,6 +18,7 @@ import io.cairn.testing.nodes.TrackingWriter;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -91,6 +93,38 @@ class RollingUpgradeIT {
         StandaloneGroup.create(nodes).awaitHealthy();
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
         upgradeUnderWrites(nodes);
+    }
+
+    /** The files come from flushes, ingestion and compaction, and include a blob file. */
+    @Test
+    void thePreviousReleaseReadsTheFilesOfThisOne() throws IOException {
+        Program release = release();
+        Node node = testbed.add(1, CAIRN, "--rocksdb-write-buffer-bytes", "1mb")
+                .start()
+                .get(0);
+
+        assertEquals(1L, node.call("HSET", "hash", "field", "v".repeat(1 << 20)));
+        for (int round = 0;
+                Await.field(node.text("INFO", "rows"), "rows_compaction_written_bytes")
+                        .equals("0");
+                round++) {
+            assertEquals("OK", node.text("DEBUG", "POPULATE", 5000, "round" + round, 500));
+        }
+        Object keys = node.call("DBSIZE");
+        DumpDigest.Sum digest = digest(node);
+        node.stop();
+        node.program(release).start();
+        assertEquals(keys, node.call("DBSIZE"));
+        assertEquals(digest, digest(node));
+    }
+
+    /** Deletes the RDB file again, so that no start can load it. */
+    private static DumpDigest.Sum digest(Node node) throws IOException {
+        assertEquals("OK", node.text("SAVE"));
+        Path dump = node.directory().resolve("dump.rdb");
+        DumpDigest.Sum sum = FormerVersionIT.digest(dump);
+        Files.delete(dump);
+        return sum;
     }
 
     private void upgradeUnderWrites(NodeGroup nodes) throws IOException {
