@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Tier;
 import io.cairn.testing.Variant;
 import io.cairn.testing.history.RegisterHistory;
 import io.cairn.testing.history.Request;
@@ -33,12 +34,12 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Fails server processes over with partitions, SIGSTOP, {@code kill -9} and steps of their wall clocks, and checks the
- * history of their clients for linearizability. It then turns {@code linearizable-reads} off, and requires that the
+ * history of their clients for linearizability. The full tier then turns {@code linearizable-reads} off, and requires that the
  * same check finds a stale read. {@code -Dcairn.failovers=N} sets the number of failovers.
  */
 final class LinearizabilityIT {
     private static final Logger LOG = LoggerFactory.getLogger(LinearizabilityIT.class);
-    private static final int FAILOVERS = Integer.getInteger("cairn.failovers", 3);
+    private static final int FAILOVERS = Integer.getInteger("cairn.failovers", Tier.choose(1, 3));
     private static final int CLIENTS = 5;
     private static final int REPLY_MILLIS = 500;
     private static final int TIMEOUT_MILLIS = 1_000;
@@ -113,8 +114,11 @@ final class LinearizabilityIT {
         } else {
             createCluster();
         }
-        assertEquals(List.of(), record(List.of(Fault.values()), failovers -> failovers == FAILOVERS));
+        assertEquals(List.of(), record(Tier.rotate(3, List.of(Fault.values())), failovers -> failovers == FAILOVERS));
         assertTrue(history.reads() > 0, "reads were answered");
+        if (!Tier.isFull()) {
+            return;
+        }
 
         for (Node node : members) {
             node.awaitReply("OK", "CONFIG", "SET", "linearizable-reads", "no");
