@@ -312,7 +312,7 @@ class EngineTest {
             assertEquals("(none)", value(engine, 0, "old"));
             assertEquals(1, engine.keyspace().state().keys(1));
             assertEquals(1, engine.keyspace().state().streamDb());
-            assertEquals(5000, engine.keyspace().recoverableOffset());
+            assertEquals(5000, engine.keyspace().wal().durable());
         }
         try (Engine engine = open(memory)) {
             assertEquals(id, engine.identity().id());

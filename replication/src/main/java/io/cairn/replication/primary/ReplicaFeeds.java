@@ -693,7 +693,7 @@ public final class ReplicaFeeds {
                 replicas++;
             }
         }
-        return new AckWaiters.Reached(engine.keyspace().recoverableOffset() >= wanted.offset(), replicas);
+        return new AckWaiters.Reached(engine.keyspace().wal().durable() >= wanted.offset(), replicas);
     }
 
     /** A copy on a backup follower does not survive a failover, so it does not make a write safe. */

@@ -145,6 +145,6 @@ final class Acknowledgements {
 
     /** The offset up to which applied data is also durable, or -1 if none is. */
     private long synced(long applied) {
-        return Math.min(applied, engine.keyspace().recoverableOffset());
+        return Math.min(applied, engine.keyspace().wal().durable());
     }
 }

@@ -231,14 +231,6 @@ public final class Keyspace implements AutoCloseable {
         return stateRows.durableOffset();
     }
 
-    /**
-     * Returns the offset up to which a restart would recover everything, even after a power failure, or -1 without a
-     * WAL.
-     */
-    public long recoverableOffset() {
-        return Math.min(state.offset(), wal.durable());
-    }
-
     /** The rows. */
     public RowStore store() {
         return store;
@@ -407,7 +399,12 @@ public final class Keyspace implements AutoCloseable {
             commitLock.wal.lock();
             try {
                 long end = log(commit);
-                afterAppend(commit, logged -> commitLock.rows.lock());
+                afterAppend(commit, logged -> {
+                    if (logged.isSpilled()) {
+                        spilledWrites.add(end, logged.log().size());
+                    }
+                    commitLock.rows.lock();
+                });
                 advance(commit, end);
             } finally {
                 commitLock.wal.unlock();
@@ -485,9 +482,7 @@ public final class Keyspace implements AutoCloseable {
     private void write(Commit commit) {
         StepObserver steps = commit.steps();
         steps.at(Step.BEFORE_ROWS);
-        if (commit.isSpilled()) {
-            spilledWrites.add(state.offset(), commit.log().size());
-        }
+
         commit.count(state);
         state.uses(commit.log().newestType());
         commit.begins();
