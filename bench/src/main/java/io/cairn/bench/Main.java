@@ -23,6 +23,7 @@ import io.cairn.bench.scale.LocksCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SearchCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
+import io.cairn.bench.scale.SustainedCommand;
 import io.cairn.bench.soak.SoakCommand;
 import java.util.HashMap;
 import java.util.List;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Model.OptionSpec;
             LocksCommand.class,
             ScaleCommand.class,
             ApplicationsCommand.class,
+            SustainedCommand.class,
             SlowDiskCommand.class,
             EvictionCommand.class,
             SearchCommand.class,

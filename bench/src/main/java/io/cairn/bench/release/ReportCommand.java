@@ -49,7 +49,7 @@ public final class ReportCommand extends Benchmark {
             names = "--step-limit",
             paramLabel = "SECONDS",
             description = "Abort a step after this time, which includes loading its datasets.")
-    private long limitSeconds = 1800;
+    private long limitSeconds = 3600;
 
     @Option(names = "--render", description = "Measure nothing, and only generate the pages from the data file.")
     private boolean onlyRenders;

@@ -1,6 +1,7 @@
 package io.cairn.bench.release;
 
 import static io.cairn.bench.report.FigureFile.ACKNOWLEDGED;
+import static io.cairn.bench.report.FigureFile.AMPLIFICATION;
 import static io.cairn.bench.report.FigureFile.CPU;
 import static io.cairn.bench.report.FigureFile.LOST;
 import static io.cairn.bench.report.FigureFile.P50;
@@ -65,7 +66,8 @@ record ReportContent(ReportData data) {
         sections.put("queries", queries());
         sections.put("indexing", indexing());
         sections.put("index costs", indexCosts());
-        sections.put("steps", steps());
+        sections.put("chart", new SustainedContent(data).headline());
+        sections.put("sustained", new SustainedContent(data).section());
         return sections;
     }
 
@@ -99,7 +101,7 @@ record ReportContent(ReportData data) {
                             workload.find(server, quantity).map(Spread::median).orElse(Double.NaN))
                     .toList();
             groups.add(new BarChart.Group(
-                    workload.label(),
+                    workload.label() + workload.level(CAIRN, KVROCKS, quantity),
                     value -> Double.isNaN(value) ? ReportData.MISSING : Spread.rounded(value),
                     values));
         }
@@ -159,6 +161,14 @@ record ReportContent(ReportData data) {
 
     private String summary() {
         ResultTable table = table("data", "measurement", "Cairn", "peer");
+        SustainedContent sustained = new SustainedContent(data);
+        for (String kind : sustained.isMeasured() ? SustainedContent.KINDS : List.<String>of()) {
+            String dataset = "5.4 GB of " + kind + " in 512 MiB";
+            summarize(table, dataset, sustained.mix("reads and updates per second", kind), CAIRN, KVROCKS, RATE);
+            summarize(table, "", sustained.fixedRate("p99 in ms", kind), CAIRN, KVROCKS, P99);
+            summarize(table, "", sustained.mix(AMPLIFICATION, kind), CAIRN, KVROCKS, AMPLIFICATION);
+            summarize(table, "", sustained.mix("data files, GB", kind), CAIRN, KVROCKS, FigureFile.FILES);
+        }
         String small = "16,000,000 small keys in 512 MiB";
         summarize(table, small, data.workload("GET per second", "small-keys", "GET"), CAIRN, KVROCKS, RATE);
         summarize(
@@ -211,7 +221,11 @@ record ReportContent(ReportData data) {
     private static void summarize(
             ResultTable table, String dataset, Workload row, String own, String peer, String quantity) {
         String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis: ";
-        table.row(dataset, row.label(), row.median(own, quantity), product + row.median(peer, quantity));
+        table.row(
+                dataset,
+                row.label(),
+                row.median(own, quantity),
+                product + row.median(peer, quantity) + row.level(own, peer, quantity));
     }
 
     private String throughput() {
@@ -223,7 +237,18 @@ record ReportContent(ReportData data) {
                 Stream.concat(Stream.of(heading), commands().stream().map(Workload::label));
         return byMode(
                 table(header.toArray(String[]::new)),
-                mode -> commands().stream().map(command -> command.range(mode, quantity)));
+                mode -> commands().stream()
+                        .map(command -> command.range(mode, quantity) + levelPeers(command, mode, quantity)));
+    }
+
+    /** Names the peers with which one of Cairn's modes is level. */
+    private static String levelPeers(Workload command, String mode, String quantity) {
+        List<String> peers = MODES.subList(MODES.indexOf(REDIS), MODES.size());
+        List<String> level = peers.stream()
+                .filter(peer -> !peers.contains(mode) && command.isLevel(mode, peer, quantity))
+                .map(peer -> MODE_LABELS.get(MODES.indexOf(peer)))
+                .toList();
+        return level.isEmpty() ? "" : ", level with " + String.join(" and ", level);
     }
 
     private String latency() {
@@ -264,11 +289,11 @@ record ReportContent(ReportData data) {
                     row.label(),
                     row.median(CAIRN, RATE),
                     row.median(KVROCKS, RATE),
-                    row.range(CAIRN, "ratio to kvrocks"),
+                    row.range(CAIRN, "ratio to kvrocks") + row.level(CAIRN, KVROCKS, RATE),
                     row.median(CAIRN, P99),
-                    row.median(KVROCKS, P99),
+                    row.median(KVROCKS, P99) + row.level(CAIRN, KVROCKS, P99),
                     row.median(CAIRN, CPU),
-                    row.median(KVROCKS, CPU));
+                    row.median(KVROCKS, CPU) + row.level(CAIRN, KVROCKS, CPU));
         }
         return table.markdown();
     }
@@ -277,7 +302,10 @@ record ReportContent(ReportData data) {
         Workload restart = data.workload("", "restart", "restart");
         return table("server", "seconds to the first GET", "acknowledged writes lost")
                 .row("Cairn", restart.range(CAIRN, SECONDS), lostWrites(restart, CAIRN))
-                .row("Redis", restart.range("redis", SECONDS), lostWrites(restart, "redis"))
+                .row(
+                        "Redis",
+                        restart.range("redis", SECONDS) + restart.level(CAIRN, "redis", SECONDS),
+                        lostWrites(restart, "redis"))
                 .markdown();
     }
 
@@ -402,12 +430,6 @@ record ReportContent(ReportData data) {
         Workload with = data.workload(label, "index-costs", FigureFile.name(part, "with an index"));
         Workload without = data.workload(label, "index-costs", FigureFile.name(part, reference));
         return List.of(label, with.median(CAIRN, quantity), without.median(CAIRN, quantity));
-    }
-
-    private String steps() {
-        ResultTable table = table("step", "arguments of `bin/cairn-bench`");
-        data.steps().forEach((name, step) -> table.row("`" + name + "`", "`" + step.command() + "`"));
-        return table.markdown();
     }
 
     private static ResultTable table(String... header) {

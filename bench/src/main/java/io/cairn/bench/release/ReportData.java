@@ -45,6 +45,22 @@ record ReportData(Map<String, StepResult> steps) {
             return text(server, quantity, Spread::text);
         }
 
+        /** Returns whether two servers have several rounds, whose ranges overlap. */
+        boolean isLevel(String server, String other, String quantity) {
+            Spread own = find(server, quantity).orElse(null);
+            Spread theirs = find(other, quantity).orElse(null);
+            return own != null
+                    && theirs != null
+                    && (own.min() < own.max() || theirs.min() < theirs.max())
+                    && own.min() <= theirs.max()
+                    && theirs.min() <= own.max();
+        }
+
+        /** Returns the remark that follows a result if the servers are level, and otherwise an empty string. */
+        String level(String server, String other, String quantity) {
+            return isLevel(server, other, quantity) ? ", level" : "";
+        }
+
         String formatted(String server, String quantity, String format) {
             return text(server, quantity, value -> String.format(Locale.ROOT, format, value.median()));
         }

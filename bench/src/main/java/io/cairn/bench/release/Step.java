@@ -21,11 +21,13 @@ record Step(String name, String command, boolean keepsDatasets) {
 
     /** The labels of the tables and charts, and the methods in the manual, state the sizes of these steps. */
     static final List<Step> ALL = List.of(
+            sustained("sessions"),
+            sustained("hashes"),
             new Step(
                     "memory",
                     "compare --modes disk,memory-wal,redis-8.6,valkey-9.1 --keys 1000000 --latency 20000"
                             + " --seconds 10 --workloads get,set,zadd:100000 --pipeline 16 --requests 6000000 --rounds 3"
-                            + " --warmup 10 --settle 100",
+                            + " --warmup 1 --settle 100",
                     false),
             new Step(
                     "small-keys",
@@ -80,12 +82,21 @@ record Step(String name, String command, boolean keepsDatasets) {
             Map.entry("--write-millis", 200),
             Map.entry("--rounds", 1),
             Map.entry("--seconds", 1),
+            Map.entry("--write-seconds", 1),
             Map.entry("--warmup", 0),
             Map.entry("--backlog-writes", 300),
             Map.entry("--lag-bytes", 10_000));
 
     private static Step applications(String prefix, String kind, String parts) {
         return new Step(prefix + kind, "applications --kinds " + kind + " --keys 1100000 " + parts + ROUNDS, true);
+    }
+
+    /** No other step uses these datasets, and keeping them would take 16 GB. */
+    private static Step sustained(String kind) {
+        return new Step(
+                "sustained-" + kind,
+                "sustained --kinds " + kind + " --keys 5400000 --rounds 10 --write-seconds 60 --seconds 15 --warmup 40",
+                false);
     }
 
     private static Step backlog(String kind) {

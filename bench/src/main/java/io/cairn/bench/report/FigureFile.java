@@ -39,6 +39,9 @@ public final class FigureFile {
     public static final String RATIO_TO_PRIMARY = "ratio to the primary";
     public static final String RATIO_TO_IDLE = "ratio to an idle restart";
     public static final String UNAPPLIED = "unapplied MB";
+    public static final String AMPLIFICATION = "bytes written per byte of updates";
+    public static final String FILES = "data files GB";
+    public static final String OFFERED = "offered requests/s";
 
     /** Replaces {@link #SECONDS} for work that was abandoned at its time limit. */
     public static final String ABANDONED = "abandoned after seconds";

@@ -20,18 +20,12 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
     /** The longest warm-up of a workload that resembles the one before it. */
     private static final int SHORT_WARMUP_SECONDS = 10;
 
-    /** Measurements of nodes that have the same data. */
-    @FunctionalInterface
-    interface Comparison {
-        void run(Rotation nodes) throws IOException, InterruptedException;
-    }
-
     /**
      * Starts each server on a copy of its dataset, and runs a comparison.
      *
      * @param writer the checkout that writes the dataset for all of Cairn's servers, or null if each writes its own
      */
-    void compare(ClientDataset data, @Nullable Product writer, Comparison comparison)
+    void compare(ClientDataset data, @Nullable Product writer, Rotation.Comparison comparison)
             throws IOException, InterruptedException {
         String origin = writer == null ? "" : " written by " + writer.name();
         String title = text("%,d %s%s, %s disk", data.keys().count(), data.kind(), origin, disk);

@@ -24,7 +24,8 @@ record ClientDataset(DataKind kind, Names keys) {
 
     /** Returns the directory in which the dataset is kept. If it is missing, measures a server that writes it. */
     Path provide(Testbed testbed, Product product, long megabytes) throws IOException, InterruptedException {
-        Path directory = testbed.data().resolve(product.name() + "_" + kind + "-" + keys.count());
+        DataKind stored = kind == DataKind.RENEWED_SESSIONS ? DataKind.SESSIONS : kind; // only their updates differ
+        Path directory = testbed.data().resolve(product.name() + "_" + stored + "-" + keys.count());
         if (Files.isDirectory(directory)) {
             return directory;
         }

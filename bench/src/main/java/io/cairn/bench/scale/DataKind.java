@@ -36,7 +36,7 @@ enum DataKind {
     static final int ELEMENT_BYTES = 100;
 
     /** The elements of a collection of 1 KB. */
-    private static final int ELEMENTS = 10;
+    static final int ELEMENTS = 10;
 
     /** Sessions expire after one to two years, so that a kept dataset stays complete. */
     private static final int TTL_SECONDS = 365 * 86_400;
@@ -183,12 +183,16 @@ enum DataKind {
         return element;
     }
 
-    private static byte[] field(int index) {
+    static byte[] field(int index) {
         return ascii("f" + index);
     }
 
     private static byte[] ttl(SplittableRandom random) {
-        return number(TTL_SECONDS + random.nextInt(TTL_SECONDS));
+        return number(ttlSeconds(random));
+    }
+
+    static int ttlSeconds(SplittableRandom random) {
+        return TTL_SECONDS + random.nextInt(TTL_SECONDS);
     }
 
     private static byte[] number(int number) {

@@ -50,17 +50,8 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
         Dataset dataset = Dataset.of(strings);
         List<Product> products = testbed.options().products();
         testbed.runTogether(title("loaded"), () -> {
-            for (Product product : products) {
-                testbed.directory(product, dataset);
-            }
-            if (testbed.options().onlyPrepares) {
-                return;
-            }
             WorkerTrial trial = new WorkerTrial(testbed, disk, testbed.megabytes(), clients, strings.gets());
-            try (Rotation nodes = new Rotation(testbed)) {
-                for (Product product : products) {
-                    nodes.add(trial.startFastest(product, testbed.directory(product, dataset)));
-                }
+            trial.compare(products, dataset, nodes -> {
                 nodes.run(1, this::warmUp);
                 for (Workload workload : workloads.stream().sorted().toList()) {
                     compare(nodes, workload, rounds);
@@ -73,7 +64,7 @@ record ManyKeys(Testbed testbed, SlowDisk disk, Node.Clients clients, Dataset.Gr
                             "%s",
                             conditions.get(i).get(0));
                 }
-            }
+            });
         });
     }
 

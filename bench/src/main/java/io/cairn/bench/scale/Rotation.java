@@ -26,6 +26,12 @@ final class Rotation implements AutoCloseable {
         T on(Node node) throws IOException, InterruptedException;
     }
 
+    /** Measurements of nodes that have the same data. */
+    @FunctionalInterface
+    interface Comparison {
+        void run(Rotation nodes) throws IOException, InterruptedException;
+    }
+
     Rotation(Testbed testbed) {
         this.testbed = testbed;
     }

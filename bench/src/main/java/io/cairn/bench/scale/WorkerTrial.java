@@ -18,6 +18,23 @@ record WorkerTrial(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients 
     /** The limit of a candidate's warm-up, and also of its measurement. */
     private static final int MAX_SECONDS = 5;
 
+    /** Loads a dataset for each product, and runs a comparison on copies of it unless only the load is wanted. */
+    void compare(List<Product> products, Loadable dataset, Rotation.Comparison comparison)
+            throws IOException, InterruptedException {
+        for (Product product : products) {
+            testbed.directory(product, dataset);
+        }
+        if (testbed.options().onlyPrepares) {
+            return;
+        }
+        try (Rotation nodes = new Rotation(testbed)) {
+            for (Product product : products) {
+                nodes.add(startFastest(product, testbed.directory(product, dataset)));
+            }
+            comparison.run(nodes);
+        }
+    }
+
     /** Starts a server on a copy of a dataset, after a trial if it is Kvrocks. */
     Node startFastest(Product product, Path dataset) throws IOException, InterruptedException {
         if (product.isCairn()) {

@@ -49,7 +49,7 @@ class PublishedResultsTest {
             String current = commands.get(name);
             boolean isFormer = result.setup().describe().contains("Cairn 1.3.0,")
                     && !result.command().contains("--seconds 10")
-                    && !name.startsWith("backlog-");
+                    && !name.matches("(backlog|sustained)-.*");
             assertEquals(isFormer ? withFormerDurations(name, current) : current, result.command(), name);
         });
     }
@@ -64,7 +64,7 @@ class PublishedResultsTest {
         return command.replace("--seconds 10", "--seconds " + seconds)
                 .replace("--parts files,", "--parts ")
                 .replace("--requests 6000000", "--requests 300000")
-                .replace("--warmup 10", "--warmup 3 --peer-warmup 1")
+                .replace("--warmup 1 ", "--warmup 3 --peer-warmup 1 ")
                 .replace("--warmup 40", "--warmup 12 --peer-warmup 5");
     }
 }

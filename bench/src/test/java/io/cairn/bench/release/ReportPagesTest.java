@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.util.List;
@@ -58,6 +59,41 @@ class ReportPagesTest {
                         "The results of `lists` were measured with Cairn 2, on a machine.",
                         "The step `lists` failed (exit status 1)."),
                 new ReportContent(data).sections().get("setup").lines().collect(Collectors.toSet()));
+    }
+
+    @Test
+    void callsServersLevelOnlyIfTheirRoundsOverlap() {
+        Map<String, Spread> figures = Map.of(
+                "9 sets / zipfian mix / cairn / requests/s",
+                Spread.of(300, 500),
+                "9 sets / zipfian mix / kvrocks / requests/s",
+                Spread.of(100, 300),
+                "9 sets / uniform mix / cairn / requests/s",
+                Spread.of(100, 299),
+                "9 sets / uniform mix / kvrocks / requests/s",
+                Spread.of(300, 500));
+        ReportContent content = new ReportContent(new ReportData(Map.of("sets", result("1", null, figures))));
+        assertTrue(content.sections().get("zipf").contains(", level"));
+        assertFalse(content.sections().get("uniform").contains("level"));
+    }
+
+    @Test
+    void theReadmeShowsTheLongStepsOnlyOnceTheyAreMeasured() throws IOException {
+        Map<String, Spread> figures = Map.of(
+                "text / mix / cairn / requests/s",
+                Spread.of(100, 300),
+                "text / round 1 / cairn / requests/s",
+                Spread.of(300),
+                "text / round 2 / cairn / requests/s",
+                Spread.of(100));
+        Map<String, String> before = ReportPages.all(Scratch.root(), new ReportData(Map.of()));
+        Map<String, String> after =
+                ReportPages.all(Scratch.root(), new ReportData(Map.of("sustained-hashes", result("1", null, figures))));
+        assertFalse(before.get("README.md").contains("sustained.svg"));
+        assertFalse(before.containsKey(SustainedContent.CHART_FILE));
+        assertTrue(after.get("README.md").contains("sustained.svg"));
+        assertTrue(after.get("README.md").contains("of hashes in 512 MiB | reads and updates per second | 200 |"));
+        assertFalse(after.get(SustainedContent.CHART_FILE).contains("NaN"));
     }
 
     private static StepResult result(String version, String failure, Map<String, Spread> figures) {

@@ -240,6 +240,15 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void sustainsUpdatesOfTextBesideKvrocks() {
+        String printed = print("sustained --memory 0 --keys 500 --rounds 2 --write-seconds 1 --seconds 1 --warmup 0");
+        assertEquals(8, count(printed, "\\| round "), printed);
+        assertEquals(4, count(printed, "bytes written per byte of updates"), printed);
+        assertEquals(4, count(printed, "fixed rate .* p99"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void measuresEviction() throws Exception {
         String printed = print("eviction --memory 0 --parts keys --keys 50000");
         assertTrue(printed.contains("of the 2,500 that were read"), printed);
@@ -296,6 +305,7 @@ class RunnerIT {
                 "compare --rates 1000",
                 "applications --rounds 0",
                 "group --rounds 0",
+                "sustained --rounds 0",
                 "report --steps unknown",
                 "report --render --steps group",
                 "applications --hot-sizes 50",

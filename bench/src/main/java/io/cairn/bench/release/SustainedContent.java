@@ -1,0 +1,96 @@
+package io.cairn.bench.release;
+
+import io.cairn.bench.release.ReportData.Workload;
+import io.cairn.bench.report.FigureFile;
+import io.cairn.bench.report.LineChart;
+import io.cairn.bench.report.ResultTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * The table and the chart of the long steps, and the chart of the README, which is theirs once they are measured.
+ *
+ * <p><i>Immutable.</i>
+ */
+record SustainedContent(ReportData data) {
+    static final String CHART_FILE = "docs/reference/sustained.svg";
+    static final List<String> KINDS = List.of("sessions", "hashes");
+
+    private static final String CAIRN = "cairn";
+    private static final String KVROCKS = "kvrocks";
+    private static final int MINUTES = 10;
+    private static final String IMAGE = "![Requests per second of Cairn and Kvrocks in each of ten minutes]";
+
+    boolean isMeasured() {
+        return KINDS.stream()
+                .anyMatch(kind -> mix("", kind).find(CAIRN, FigureFile.RATE).isPresent());
+    }
+
+    Workload mix(String label, String kind) {
+        return data.workload(label, "sustained-" + kind, "mix");
+    }
+
+    /** Returns the latency measurement, whose label ends with the offered rate. */
+    Workload fixedRate(String label, String kind) {
+        String offered = data.workload("", "sustained-" + kind, "fixed rate").median("all", FigureFile.OFFERED);
+        return data.workload(
+                label + " at " + offered + " per second without pipelines", "sustained-" + kind, "fixed rate");
+    }
+
+    String headline() {
+        String image = isMeasured()
+                ? IMAGE + "(" + CHART_FILE + ")"
+                : "![Requests per second of Cairn and Kvrocks on each kind of application data](docs/reference/applications.svg)";
+        return image + "\n\nThe chart shows half reads and half updates on "
+                + (isMeasured() ? "5.4 GB of text, which both servers compress with LZ4," : "1.1 GB of data")
+                + " in 512 MiB of memory.\n";
+    }
+
+    String section() {
+        if (!isMeasured()) {
+            return "The published results do not include this measurement.\n";
+        }
+        ResultTable table = new ResultTable("", "data", "measurement", "Cairn", "Kvrocks");
+        for (String kind : KINDS) {
+            row(table, kind, mix("requests per second", kind), FigureFile.RATE);
+            row(table, "", mix("CPU time per request, µs", kind), FigureFile.CPU);
+            row(table, "", mix(FigureFile.AMPLIFICATION, kind), FigureFile.AMPLIFICATION);
+            row(table, "", mix("data files, GB", kind), FigureFile.FILES);
+            row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
+            Workload answered = fixedRate("", kind);
+            table.row(
+                    "",
+                    "replies per second at that rate",
+                    answered.range(CAIRN, FigureFile.RATE),
+                    answered.range(KVROCKS, FigureFile.RATE));
+        }
+        return IMAGE + "(sustained.svg)\n\n" + table.markdown();
+    }
+
+    private static void row(ResultTable table, String kind, Workload row, String quantity) {
+        table.row(
+                kind,
+                row.label(),
+                row.range(CAIRN, quantity),
+                row.range(KVROCKS, quantity) + row.level(CAIRN, KVROCKS, quantity));
+    }
+
+    String chart() {
+        List<Double> minutes =
+                IntStream.rangeClosed(1, MINUTES).asDoubleStream().boxed().toList();
+        LineChart chart = new LineChart("minute", minutes, minute -> minute);
+        for (String kind : KINDS) {
+            List<LineChart.Point> points = new ArrayList<>();
+            for (double minute : minutes) {
+                Workload round = data.workload("", "sustained-" + kind, "round " + (int) minute);
+                for (String server : List.of(CAIRN, KVROCKS)) {
+                    round.find(server, FigureFile.RATE)
+                            .ifPresent(rate -> points.add(new LineChart.Point(server, minute, rate.median())));
+                }
+            }
+            chart.panel(KINDS.indexOf(kind), "Requests per second on " + kind, points);
+        }
+        return chart.document();
+    }
+}
