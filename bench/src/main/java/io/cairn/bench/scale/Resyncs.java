@@ -2,6 +2,7 @@ package io.cairn.bench.scale;
 
 import static io.cairn.bench.report.Text.text;
 
+import io.cairn.bench.process.Poll;
 import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.ServerProcess;
@@ -10,7 +11,9 @@ import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
 import io.cairn.bench.report.FigureFile;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -44,6 +47,7 @@ record Resyncs(
     private static final String BACKLOG = "long backlog";
     private static final String LAGGING = "lagging restart";
     private static final int SAMPLED_KEYS = 100;
+    private static final Poll CHECKPOINT_EXPIRY = new Poll(300, 500);
 
     /**
      * The sizes of the measurements that follow the full resync. A size of 0 omits its measurement.
@@ -114,6 +118,9 @@ record Resyncs(
 
     private Map<String, Rate> round(Node primary, MissedUpdates updates) throws IOException, InterruptedException {
         Map<String, Rate> results = new LinkedHashMap<>();
+        // Kvrocks keeps the checkpoint of a full resync for 30 to 40 seconds, and may refuse new replicas until then.
+        Path checkpoint = primary.server().directory().resolve("checkpoint");
+        CHECKPOINT_EXPIRY.await("Kvrocks to delete " + checkpoint, () -> Files.notExists(checkpoint));
         if (copiesFiles && primary.product().name().equals("cairn")) {
             results.put(FILES, files(primary));
         }
@@ -164,6 +171,10 @@ record Resyncs(
                 new Result(what, replay, data.keys().count() * (replay.isDone() ? 1 : progress(primary, replica)));
         if (statistic(primary, "sync_full") == fullResyncs) {
             throw new IOException("the new replica did not get a full resync");
+        }
+        if (Files.readString(primary.server().log(), StandardCharsets.ISO_8859_1)
+                .contains("Can't use current checkpoint")) {
+            throw new IOException("the time of the full resync includes the wait for an earlier checkpoint to expire");
         }
         if (replay.isDone()) {
             verify(primary, replica, 0, data.keys().count());

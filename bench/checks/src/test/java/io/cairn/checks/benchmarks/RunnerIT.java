@@ -249,6 +249,14 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void kvrocksStartsEachFullResyncWithoutAnOldCheckpoint() {
+        String printed = print("applications --servers kvrocks --memory 0 --kinds hashes --parts partial --keys 500"
+                + " --missed-writes 100 --resync-rounds 2 --warmup 0");
+        assertEquals(2, count(printed, "round of full resync"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void measuresEviction() throws Exception {
         String printed = print("eviction --memory 0 --parts keys --keys 50000");
         assertTrue(printed.contains("of the 2,500 that were read"), printed);
