@@ -302,6 +302,14 @@ class RunnerIT {
     }
 
     @Test
+    @Tag("full")
+    void measuresTheShareOfEachLock() {
+        String printed =
+                print("locks --memory 0 --parts cached,hashes --keys 16000 --pipelines 1 --seconds 3 --warmup 0");
+        assertTrue(printed.contains("% CommitLock.wal"), printed);
+    }
+
+    @Test
     void refusesUnknownMode() {
         CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
         assertEquals(2, line.execute("compare", "--modes", "tape"));
@@ -314,6 +322,7 @@ class RunnerIT {
                 "applications --rounds 0",
                 "group --rounds 0",
                 "sustained --rounds 0",
+                "locks --pipelines 0",
                 "report --steps unknown",
                 "report --render --steps group",
                 "applications --hot-sizes 50",
