@@ -27,7 +27,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
@@ -87,9 +86,6 @@ public final class RocksDatabase {
     private final org.rocksdb.ReadOptions persistedReads =
             new org.rocksdb.ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
     private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
-    private final CacheHitEstimator[] hitEstimators = Stream.generate(CacheHitEstimator::new)
-            .limit(Family.values().length)
-            .toArray(CacheHitEstimator[]::new);
 
     /** The lookups of the other column families always fill the block cache. */
     private final Map<Family, BlockAdmission> admissions = new EnumMap<>(Family.class);
@@ -416,7 +412,7 @@ public final class RocksDatabase {
             byte[] row;
             long begunNanos = reads.begin(mode);
             try {
-                row = mode.mayWait() ? read(family, key, how) : readMemory(family, key);
+                row = mode.mayWait() ? read(family, key, how) : readIfCached(family, key);
             } finally {
                 reads.end(mode, begunNanos);
             }
@@ -478,10 +474,6 @@ public final class RocksDatabase {
         LargeRows.reading(length);
         // The row cache may refuse a row of this length, so its block is always admitted.
         return db.get(handle, how == uncachedReads ? diskReads() : how, key);
-    }
-
-    private byte @Nullable [] readMemory(Family family, byte[] key) throws RocksDBException {
-        return hitEstimators[family.ordinal()].attempt(() -> readIfCached(family, key));
     }
 
     /**

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.disk;
 
 import static io.cairn.testing.Latin1.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -348,7 +349,7 @@ final class SplitRowsTest {
         set(KEY, string(1000, 1, LATER));
         bench.commit();
         assertTrue(SplitRow.isHead(cached(KEY)));
-        assertEquals(1, readsFromMemory(1));
+        assertDoesNotThrow(() -> bench.store.meta(KeyHash.of(0, KEY), 0, KEY, ReadOptions.MEMORY));
         assertArrayEquals(string(1000, 1, LATER), cached(KEY));
     }
 
@@ -417,35 +418,17 @@ final class SplitRowsTest {
     }
 
     @Test
-    void eventLoopsDoNotSearchForHeadsWhileValuesAreRarelyCached() {
+    void eventLoopsReadAValueOnlyIfItIsCached() {
         reopen();
         set(KEY, string(1000, 1, LATER));
         reopen(0);
         int hash = KeyHash.of(0, KEY);
         bench.store.head(hash, 0, KEY, ReadOptions.DISK);
-        assertEquals(0, readsFromMemory(2000));
-        long before = Objects.requireNonNull(bench.store.stats().get("block_cache_hits"));
-        assertEquals(0, readsFromMemory(1600));
-        long blocks = Objects.requireNonNull(bench.store.stats().get("block_cache_hits")) - before;
-        assertTrue(blocks < 800, blocks + " blocks were searched");
+        assertThrows(WouldBlockException.class, () -> bench.store.meta(hash, 0, KEY, ReadOptions.MEMORY));
         assertTrue(SplitRow.isHead(Objects.requireNonNull(bench.store.head(hash, 0, KEY, ReadOptions.MEMORY))));
 
-        bench.store.meta(hash, 0, KEY, ReadOptions.PREFETCH);
-        readsFromMemory(10_000);
-        assertEquals(100, readsFromMemory(100), "attempts resume when values are cached");
-    }
-
-    /** Tries to read the key without the disk, and returns how many attempts succeeded. */
-    private int readsFromMemory(int attempts) {
-        int succeeded = attempts;
-        for (int i = 0; i < attempts; i++) {
-            try {
-                bench.store.meta(KeyHash.of(0, KEY), 0, KEY, ReadOptions.MEMORY);
-            } catch (WouldBlockException e) {
-                succeeded--;
-            }
-        }
-        return succeeded;
+        byte[] row = bench.store.meta(hash, 0, KEY, ReadOptions.PREFETCH);
+        assertArrayEquals(row, bench.store.meta(hash, 0, KEY, ReadOptions.MEMORY));
     }
 
     @Test
