@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>they miss partitions of filters or indexes, which RocksDB caches only together with data blocks.
  * </ul>
  *
- * <p>Lookups are recorded without a lock, because a race only makes the sample slightly older.
+ * <p>Only the first rows of each period are recorded, without a lock. The other lookups write no shared field.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -63,7 +64,8 @@ final class BlockAdmission {
     private final Blocks blocks;
     private final @Nullable Found[] window = new Found[WINDOW];
     private final AtomicInteger found = new AtomicInteger();
-    private final AtomicInteger lookups = new AtomicInteger(); // since the last review, up to about a period
+    private volatile int foundAtReview;
+    private final LongAdder lookups = new LongAdder(); // since the last review
     private final ReentrantLock reviewing = new ReentrantLock();
     private long partitionMisses; // at the last review; guarded by that lock
     private long partitionsAdded;
@@ -80,10 +82,8 @@ final class BlockAdmission {
 
     /** Records the result of a lookup, also of one that the block cache has answered. It never blocks. */
     void record(byte[] key, byte @Nullable [] row) {
-        if (lookups.get() < PERIOD) {
-            lookups.incrementAndGet();
-        }
-        if (row != null) {
+        lookups.increment();
+        if (row != null && found.get() - foundAtReview < WINDOW) {
             window[found.getAndIncrement() & (WINDOW - 1)] =
                     new Found(Arrays.copyOf(key, Math.min(key.length, MAX_KEY_BYTES)), needsBlock(row));
         }
@@ -99,10 +99,11 @@ final class BlockAdmission {
 
     /** Reviews the decision if a period has ended. This may read an index from disk. */
     void reviewIfDue() {
-        if (lookups.get() >= PERIOD && reviewing.tryLock()) {
+        if (lookups.sum() >= PERIOD && reviewing.tryLock()) {
             try {
-                if (lookups.getAndSet(0) >= PERIOD) {
+                if (lookups.sumThenReset() >= PERIOD) {
                     admits = missesPartitions() || rowsBenefit();
+                    foundAtReview = found.get();
                 }
             } finally {
                 reviewing.unlock();
