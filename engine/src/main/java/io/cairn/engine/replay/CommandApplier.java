@@ -161,7 +161,7 @@ public final class CommandApplier {
 
     /**
      * Returns the reader from which the caller must get the commands that it passes to {@link #take}. The rows of later
-     * commands are then prefetched from main memory, and by a {@link KeyWindow} and a {@link CommandPrefetcher} from disk.
+     * commands are then touched in main memory, and prefetched by a {@link KeyWindow} and a {@link CommandPrefetcher} from disk.
      */
     public CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);

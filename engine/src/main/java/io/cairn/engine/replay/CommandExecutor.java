@@ -59,16 +59,16 @@ public interface CommandExecutor {
     }
 
     /**
-     * Adds the command's key to a prefetch, if it has exactly one. The command may be invalid.
+     * Adds the command's key to those that are touched, if it has exactly one. The command may be invalid.
      *
-     * @return whether the command also names {@linkplain #prefetchElements elements}
+     * @return whether the command also names {@linkplain #touchElements elements}
      */
-    default boolean prefetchKey(byte[][] args, RowFetch into) {
+    default boolean touchKey(byte[][] args, RowFetch into) {
         return false;
     }
 
-    /** Adds the elements that the command looks up to a prefetch. The command may be invalid. */
-    default void prefetchElements(byte[][] args, ElementFetch into) {}
+    /** Adds the elements that the command looks up to those that are touched. The command may be invalid. */
+    default void touchElements(byte[][] args, ElementFetch into) {}
 
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);

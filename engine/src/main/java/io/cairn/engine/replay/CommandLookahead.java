@@ -11,7 +11,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the commands of a log in groups, and prefetches the cached rows of each group into the CPU caches. The cache
+ * Decodes the commands of a log in groups, and touches the cached rows of each group, which loads them into the CPU caches. The cache
  * misses of a group overlap, whereas commands that run one by one spend most of their time waiting for main memory.
  *
  * <p>The caller sees what {@link WalCommands} would return: invalid bytes are reported only after the commands before
@@ -59,7 +59,7 @@ public final class CommandLookahead {
         beforeGroup = work;
     }
 
-    /** Returns whether a group was decoded and prefetched for the last command that was returned. */
+    /** Returns whether a group was decoded and touched for the last command that was returned. */
     boolean isFirstOfGroup() {
         return isFirstOfGroup;
     }
@@ -82,7 +82,7 @@ public final class CommandLookahead {
         if (isFirstOfGroup) {
             beforeGroup.run();
             decodeGroup(maxHeapBytes);
-            prefetch(db);
+            touch(db);
         }
         Decoded next = group.poll();
         if (next == null) {
@@ -96,28 +96,28 @@ public final class CommandLookahead {
         byte[][] args = commands.next(maxHeapBytes);
         while (args != null) {
             group.add(new Decoded(args, commands.position()));
-            // The applier selects the next database before another group is prefetched.
+            // The applier selects the next database before another group is touched.
             boolean isLast = group.size() == GROUP_COMMANDS || ControlCommand.of(args) == ControlCommand.SELECT;
             args = isLast ? null : commands.nextBuffered(maxHeapBytes);
         }
     }
 
-    /** Prefetches keys before elements, because a key's row locates its elements. */
-    private void prefetch(int db) {
+    /** Touches keys before elements, because a key's row locates its elements. */
+    private void touch(int db) {
         if (group.size() < 2 || db >= context.keyspace().state().databases()) {
             return;
         }
         boolean anyElements = false;
         keys.begin(db);
         for (Decoded command : group) {
-            anyElements |= command.args().length > 1 && executor.prefetchKey(command.args(), keys);
+            anyElements |= command.args().length > 1 && executor.touchKey(command.args(), keys);
         }
         keys.run();
         if (anyElements) {
             elements.begin(db);
             for (Decoded command : group) {
                 if (command.args().length > 1) {
-                    executor.prefetchElements(command.args(), elements);
+                    executor.touchElements(command.args(), elements);
                 }
             }
             elements.run();

@@ -35,7 +35,7 @@ public interface DiskStore extends RowStore {
     void refillYieldsWhile(BooleanSupplier condition);
 
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
-    void prefetch(RowBatch batch);
+    void touch(RowBatch batch);
 
     /**
      * Like {@link #write}, but leaves the row cache to {@link #updateRowCache}, which the same thread must call next. Other

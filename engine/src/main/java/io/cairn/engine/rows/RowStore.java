@@ -124,7 +124,7 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /**
-     * Prefetches the cached META rows with the given hashes into the CPU caches. This is only a hint; it takes no lock
+     * Touches the cached META rows with the given hashes, which loads them into the CPU caches. This is only a hint; it takes no lock
      * and does no I/O.
      *
      * @return a meaningless number that depends on all memory read, so that the reads are not optimized away

@@ -10,10 +10,10 @@ import io.cairn.engine.types.element.ElementRows;
 import java.util.Arrays;
 
 /**
- * Prefetches the element rows of sets, hashes and sorted sets into the CPU caches. The elements of one collection are
+ * Touches the element rows of sets, hashes and sorted sets, which loads them into the CPU caches. The elements of one collection are
  * touched together so that their cache misses overlap. This is only a hint, and no result depends on it.
  *
- * <p>An element's location depends on the key's meta row, so the keys should have been prefetched first.
+ * <p>An element's location depends on the key's meta row, so the keys should have been touched first.
  *
  * <p><i>Confined to the owning thread.</i>
  */
@@ -26,7 +26,7 @@ public final class ElementFetch {
     /** The rows of a smaller collection that is in use are already in the CPU caches. */
     private static final int MIN_COLLECTION_SIZE = 4096;
 
-    /** Hashing a longer element would cost more than the prefetch saves. */
+    /** Hashing a longer element would cost more than the touch saves. */
     private static final int MAX_ELEMENT_BYTES = 256;
 
     private static final byte[] NO_KEY = new byte[0];
@@ -39,7 +39,7 @@ public final class ElementFetch {
     private int count;
     private int seen; // keeps the JIT from eliminating the reads
 
-    /** Creates a prefetcher for the current keyspace. */
+    /** Creates an empty set for the current keyspace. */
     public ElementFetch(EngineContext context) {
         this.context = context;
     }
@@ -71,16 +71,16 @@ public final class ElementFetch {
         elements[count++] = element;
     }
 
-    /** Prefetches the rows of the elements added so far. */
+    /** Touches the rows of the elements added so far. */
     public void run() {
         if (count > 1) {
-            prefetch();
+            touch();
         }
         count = 0;
         key = NO_KEY;
     }
 
-    private void prefetch() {
+    private void touch() {
         Keyspace keyspace = context.keyspace();
         RowStore store = keyspace.store();
         int namespace = keyspace.state().namespace(db, key);

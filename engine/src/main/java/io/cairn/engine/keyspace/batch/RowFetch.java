@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import java.util.Arrays;
 
 /**
- * Prefetches the meta rows of keys into the CPU caches. The keys are touched together so that their cache misses
+ * Touches the meta rows of keys, which loads them into the CPU caches. They are read together so that their cache misses
  * overlap. This is only a hint, and no result depends on it.
  *
  * <p><i>Confined to the owning thread.</i>
@@ -25,7 +25,7 @@ public final class RowFetch {
     private boolean anyLocks;
     private int seen; // keeps the JIT from eliminating the reads
 
-    /** Creates a prefetcher for the current keyspace. */
+    /** Creates an empty set for the current keyspace. */
     public RowFetch(EngineContext context) {
         this.context = context;
         this.keyspace = context.keyspace();
@@ -67,7 +67,7 @@ public final class RowFetch {
         hashes[count++] = KeyHash.of(namespace, key);
     }
 
-    /** Prefetches the stripes and rows of the keys added so far. */
+    /** Touches the stripes and rows of the keys added so far. */
     public void run() {
         if (count > 1) {
             for (int i = 0; anyLocks && i < count; i++) {

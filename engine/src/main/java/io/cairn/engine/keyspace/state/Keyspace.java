@@ -394,7 +394,7 @@ public final class Keyspace implements AutoCloseable {
     public void commit(Commit commit) {
         try {
             if (disk != null) {
-                disk.prefetch(commit.rows());
+                disk.touch(commit.rows());
             }
             commitLock.wal.lock();
             try {

@@ -351,7 +351,7 @@ public final class Records {
         }
     }
 
-    /** Prefetches the start of a record, so that several cache misses can overlap. The result is meaningless. */
+    /** Touches the start of a record, so that several cache misses can overlap. The result is meaningless. */
     int touch(int address, int lines) {
         ByteBuffer chunk = chunk(address);
         int seen = 0;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class SortedRun implements RowCursor {
-    /** The number of records that are prefetched together, and the cache lines per record. */
+    /** The number of records that are touched together, and the cache lines per record. */
     private static final int FETCHED = 32;
 
     private static final int FETCHED_LINES = 3;
@@ -24,7 +24,7 @@ public final class SortedRun implements RowCursor {
     private int from;
     private int to;
     private int at;
-    private int unused; // keeps the prefetching from being optimized away
+    private int unused; // keeps the touches from being optimized away
 
     SortedRun(Records records, int[] addresses, int[] entries) {
         this.records = records;

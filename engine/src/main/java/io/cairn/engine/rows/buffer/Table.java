@@ -241,7 +241,7 @@ public final class Table {
     // ---- readers
 
     /**
-     * Prefetches the slots and records that putting these changes reads, so that the cache misses overlap. The result is
+     * Touches the slots and records that putting these changes reads, so that the cache misses overlap. The result is
      * meaningless.
      */
     int touch(RowChanges changes) {
@@ -266,7 +266,7 @@ public final class Table {
         }
     }
 
-    /** Prefetches what {@link #mayContain} reads. The result is meaningless. */
+    /** Touches what {@link #mayContain} reads. The result is meaningless. */
     int touchSlot(int hash) {
         int[] table = slots;
         return table.length == 0 ? 0 : table[hash & table.length - 1];

@@ -116,7 +116,7 @@ public final class WriteBuffer {
     private volatile @Nullable StorageException failure;
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
-    private int unused; // keeps the prefetching from being optimized away
+    private int unused; // keeps the touches from being optimized away
     private long lastFrame; // guarded by adding
     private long unsealedChanges; // guarded by adding
     private int outOfMemoryFailures; // consecutive out-of-memory failures, which may be temporary; guarded by flushing
@@ -224,7 +224,7 @@ public final class WriteBuffer {
                 || memtable.spill() != null;
     }
 
-    /** Prefetches most of what {@link #mayContainKey} reads. The result is meaningless. */
+    /** Touches most of what {@link #mayContainKey} reads. The result is meaningless. */
     public int touchKey(int hash) {
         Memtables now = memtables;
         Memtable frozen = now.frozen;
@@ -300,8 +300,8 @@ public final class WriteBuffer {
 
     // ---- writers
 
-    /** Prefetches what {@link #add} reads, without a lock, so that other writers do not wait for its cache misses. */
-    public void prefetch(BatchRows batch) {
+    /** Touches what {@link #add} reads, without a lock, so that other writers do not wait for its cache misses. */
+    public void touch(BatchRows batch) {
         unused = memtables.active.touch(batch);
     }
 

@@ -42,7 +42,7 @@ final class CollectionRanges {
     private int found;
     private byte[] gap = RowBlock.NO_KEY;
 
-    private int unused; // keeps the prefetching from being optimized away
+    private int unused; // keeps the touches from being optimized away
 
     /** The start, end and row limit of the last read from the underlying store. */
     byte[] readFrom = RowBlock.NO_KEY;
@@ -235,7 +235,7 @@ final class CollectionRanges {
     }
 
     /**
-     * Samples rows uniformly by rejection sampling; returns none if many tries fail. The rows are prefetched together,
+     * Samples rows uniformly by rejection sampling; returns none if many tries fail. The rows are touched together,
      * so that their cache misses overlap.
      */
     List<RowCursor.Pick> random(int wanted, RandomGenerator random) {

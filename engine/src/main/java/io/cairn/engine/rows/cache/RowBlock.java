@@ -161,7 +161,7 @@ final class RowBlock {
         return length == 0 ? NO_VALUE : Arrays.copyOfRange(bytes, from, from + length);
     }
 
-    /** Prefetches a row. The result is meaningless. */
+    /** Touches a row. The result is meaningless. */
     int touch(int row) {
         return bytes[start(row)];
     }

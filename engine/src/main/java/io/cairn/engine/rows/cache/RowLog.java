@@ -227,7 +227,7 @@ final class RowLog {
         }
     }
 
-    /** Prefetches the first two cache lines of each record. The records may already be evicted. */
+    /** Touches the first two cache lines of each record. The records may already be evicted. */
     int touch(long[] positions, int count) {
         int seen = 0;
         for (int i = 0; i < count; i++) {

@@ -64,7 +64,7 @@ final class RowRing {
     private boolean isHeld;
     private int survivors; // of the last sweep
     private int toDecline;
-    private int unused; // keeps the prefetching from being optimized away
+    private int unused; // keeps the touches from being optimized away
 
     RowRing(CacheMemory memory, int kinds) {
         this.memory = memory;
@@ -183,7 +183,7 @@ final class RowRing {
         }
     }
 
-    /** Prefetches the records of as many slots as {@code positions} has room for, so that the cache misses overlap. */
+    /** Touches the records of as many slots as {@code positions} has room for, so that the cache misses overlap. */
     private void touchRecords(RowIndex.Table table, int from, long[] positions) {
         int found = 0;
         for (int slot = from; slot < from + positions.length; slot++) {
@@ -341,7 +341,7 @@ final class RowRing {
         return segment;
     }
 
-    /** Prefetches the index slots of the oldest segment's records, so that the cache misses overlap. */
+    /** Touches the index slots of the oldest segment's records, so that the cache misses overlap. */
     private void touchOldestSlots() {
         RowLog now = log;
         int seen = 0;

@@ -25,7 +25,7 @@ final class BloomBits {
     private final long blocks;
     private final ByteBuffer[] segments;
     private volatile long entries;
-    private int unused; // keeps the prefetching from being optimized away
+    private int unused; // keeps the touches from being optimized away
 
     /**
      * Allocates a filter without any bits set.
@@ -71,7 +71,7 @@ final class BloomBits {
         return found != 0;
     }
 
-    /** Prefetches the block of the hashes with this upper half. The result is meaningless. */
+    /** Touches the block of the hashes with this upper half. The result is meaningless. */
     int touch(int upperHalf) {
         long offset = blockOffset(upperHalf);
         return segments[(int) (offset / SEGMENT_BYTES)].get((int) (offset % SEGMENT_BYTES));

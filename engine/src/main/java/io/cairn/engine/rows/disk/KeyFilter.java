@@ -64,7 +64,7 @@ final class KeyFilter {
         return bits != null && !bits.mayContain(RowHash.wide(namespace, key));
     }
 
-    /** Prefetches what {@link #provesAbsent} reads for a key with this {@link RowHash}. The result is meaningless. */
+    /** Touches what {@link #provesAbsent} reads for a key with this {@link RowHash}. The result is meaningless. */
     int touch(int hash) {
         BloomBits bits = current;
         return bits == null ? 0 : bits.touch(hash);

@@ -353,7 +353,7 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public void write(RowBatch batch) {
-        prefetch(batch);
+        touch(batch);
         writing.lock();
         try {
             cacheUpdates.await(); // this caller need not have locked its rows
@@ -368,8 +368,8 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void prefetch(RowBatch batch) {
-        buffer.prefetch(changes(batch));
+    public void touch(RowBatch batch) {
+        buffer.touch(changes(batch));
     }
 
     @Override

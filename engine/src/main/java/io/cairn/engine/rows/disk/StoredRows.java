@@ -37,7 +37,7 @@ final class StoredRows {
         return !buffer.mayContainKey(hash) && keys.provesAbsent(namespace, key);
     }
 
-    /** Prefetches what {@link #provesAbsent} reads. The result is meaningless. */
+    /** Touches what {@link #provesAbsent} reads. The result is meaningless. */
     int touchKey(int hash) {
         return buffer.touchKey(hash) + keys.touch(hash);
     }

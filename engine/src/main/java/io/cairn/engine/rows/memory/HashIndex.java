@@ -56,7 +56,7 @@ final class HashIndex {
         }
     }
 
-    /** Prefetches in stages, each for all hashes: the first slot, then its node, then the matching key and row. */
+    /** Touches in stages, each for all hashes: the first slot, then its node, then the matching key and row. */
     int touch(int[] hashes, int count) {
         Segment[] parts = segments;
         int seen = 0;

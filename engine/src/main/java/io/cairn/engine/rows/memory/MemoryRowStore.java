@@ -43,11 +43,11 @@ public final class MemoryRowStore implements RowStore {
 
     private static final int ORDERED_ROW_BYTES = 72;
 
-    /** The maximum number of changes whose nodes are prefetched together. */
-    private static final int PREFETCH_MAX = 64;
+    /** The maximum number of changes whose nodes are touched together. */
+    private static final int TOUCH_MAX = 64;
 
     /** The nodes of a smaller collection that is in use are already in the CPU caches. */
-    private static final int PREFETCH_MIN_ROWS = 1 << 14;
+    private static final int TOUCH_MIN_ROWS = 1 << 14;
 
     private final MemoryTable[] tables =
             Arrays.stream(Family.values()).map(MemoryTable::new).toArray(MemoryTable[]::new);
@@ -319,18 +319,18 @@ public final class MemoryRowStore implements RowStore {
         private final MemoryTable table;
 
         @SuppressWarnings("UnusedVariable")
-        private int seen; // keeps the prefetching from being optimized away
+        private int seen; // keeps the touches from being optimized away
 
         Writer(MemoryTable table) {
             this.table = table;
         }
 
         void apply(RowChanges changes) {
-            boolean prefetches = table.family == Family.ROWS || table.family == Family.SCORES;
-            int prefetched = 0;
+            boolean touches = table.family == Family.ROWS || table.family == Family.SCORES;
+            int touched = 0;
             for (int i = 0; i < changes.size(); i++) {
-                if (prefetches && i == prefetched) {
-                    prefetched = prefetch(changes, i);
+                if (touches && i == touched) {
+                    touched = touch(changes, i);
                 }
                 if (changes.row(i) == RowChanges.DELETED) {
                     delete(changes.hash(i), changes.namespace(i), changes.key(i));
@@ -340,16 +340,16 @@ public final class MemoryRowStore implements RowStore {
             }
         }
 
-        /** Prefetches the nodes for consecutive changes to one collection, and returns the index after these changes. */
-        private int prefetch(RowChanges changes, int from) {
+        /** Touches the nodes for consecutive changes to one collection, and returns the index after these changes. */
+        private int touch(RowChanges changes, int from) {
             long version = table.prefix(changes.key(from));
-            int max = Math.min(changes.size(), from + PREFETCH_MAX);
+            int max = Math.min(changes.size(), from + TOUCH_MAX);
             int to = from + 1;
             while (to < max && table.prefix(changes.key(to)) == version) {
                 to++;
             }
             Partition partition = to - from > 1 ? table.partition(version) : null;
-            if (partition == null || partition.rows.size() < PREFETCH_MIN_ROWS) {
+            if (partition == null || partition.rows.size() < TOUCH_MIN_ROWS) {
                 return to;
             }
             byte[][] keys = new byte[to - from][];

@@ -94,7 +94,7 @@ class RowNode {
         return content == null;
     }
 
-    /** Prefetches the key and the row. The result is meaningless. */
+    /** Touches the key and the row. The result is meaningless. */
     int touch() {
         return last(fullKey) + (content instanceof byte[] buffer ? last(buffer) : 0);
     }

@@ -234,7 +234,7 @@ final class RowTree {
     }
 
     /**
-     * Prefetches the leaves of keys that are about to be inserted or removed, so that the cache misses overlap. The
+     * Touches the leaves of keys that are about to be inserted or removed, so that the cache misses overlap. The
      * result is meaningless.
      */
     synchronized int touch(byte[][] keys, int count) {

@@ -148,7 +148,7 @@ final class TreeNode {
         return head >>> 1;
     }
 
-    /** Prefetches the entries. The result is meaningless. */
+    /** Touches the entries. The result is meaningless. */
     int touch() {
         int seen = 0;
         for (int i = 0; i < size; i += GROUP) {
@@ -157,7 +157,7 @@ final class TreeNode {
         return seen;
     }
 
-    /** Prefetches the stored key with which a search would compare this one, if any. The result is meaningless. */
+    /** Touches the stored key with which a search would compare this one, if any. The result is meaningless. */
     int touch(byte[] key) {
         long head = head(key);
         int entry = countLower(head);

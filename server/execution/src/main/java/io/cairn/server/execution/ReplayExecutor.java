@@ -205,7 +205,7 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
-    public boolean prefetchKey(byte[][] args, RowFetch into) {
+    public boolean touchKey(byte[][] args, RowFetch into) {
         CommandTable.Entry entry = table.find(args);
         if (entry == null || entry.onlyKey() <= 0 || entry.onlyKey() >= args.length) {
             return false;
@@ -215,11 +215,11 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
-    public void prefetchElements(byte[][] args, ElementFetch into) {
+    public void touchElements(byte[][] args, ElementFetch into) {
         CommandTable.Entry entry = table.find(args);
         ElementSpec named = entry == null ? null : entry.elements();
         if (entry != null && named != null) {
-            named.prefetch(args, entry.onlyKey(), into);
+            named.touch(args, entry.onlyKey(), into);
         }
     }
 

@@ -293,7 +293,7 @@ final class Loop {
                 && readyBytes <= MAX_ITERATION_BYTES;
     }
 
-    /** Prefetches the rows of a connection's next requests into the CPU cache. */
+    /** Touches the rows of a connection's next requests. */
     void fetch(Connection connection) {
         fetching.run(List.of(connection));
     }
@@ -482,7 +482,7 @@ final class Loop {
         busyNanos = worker.busyNanos() - (Stalls.point() ? MAX_ITERATION_NANOS - 1 : 0);
         try {
             fetching.run(ready);
-        } finally { // a failed prefetch must not stall the loop
+        } finally { // a failed touch must not stall the loop
             runReaders();
             boolean ranUnfinished = false;
             while (hasReady() && !isIterationOver()) {

@@ -9,7 +9,7 @@ import io.cairn.server.session.Session;
 import java.util.Collection;
 
 /**
- * Prefetches the rows of pending requests into the CPU cache, all at once. Read one by one, each row would wait for
+ * Touches the rows of pending requests, all at once. Read one by one, each row would wait for
  * main memory, which dominates the cost of a read.
  *
  * <p>Keys are fetched before elements, because a key's row locates its elements.
@@ -38,7 +38,7 @@ final class RequestFetch {
         elements = new ElementFetch(context);
     }
 
-    /** Prefetches for the clients' decoded requests, up to the request limit. */
+    /** Touches the rows of the clients' decoded requests, up to the request limit. */
     void run(Collection<? extends Source> clients) {
         keys.begin(0);
         elements.begin(0);
@@ -82,7 +82,7 @@ final class RequestFetch {
             CommandTable.Entry entry = request.entry();
             ElementSpec named = entry == null ? null : entry.elements();
             if (entry != null && named != null) {
-                named.prefetch(request.args(), entry.onlyKey(), elements);
+                named.touch(request.args(), entry.onlyKey(), elements);
             }
         }
     }

@@ -158,7 +158,7 @@ final class RequestQueue {
         return !ahead.isEmpty() || error != null;
     }
 
-    /** Decodes pipelined requests, so that the loop can prefetch the rows of several at once. */
+    /** Decodes pipelined requests, so that the loop can touch the rows of several at once. */
     void lookAhead(boolean authenticated) {
         // The size limit of a request depends on whether the previous one authenticated.
         int max = authenticated ? AHEAD_REQUESTS : 1;
