@@ -70,10 +70,14 @@ final class Results {
 
     /** Returns the ratios of a server's throughput to that of the reference within each round, or NaN. */
     Spread ratio(String server) {
+        return ratio(server, reference(), Figure.RATE);
+    }
+
+    private Spread ratio(String server, String peer, Figure figure) {
         List<Sample> ours = rounds(server);
-        List<Sample> theirs = rounds(reference());
+        List<Sample> theirs = rounds(peer);
         return spread(IntStream.range(0, Math.min(ours.size(), theirs.size()))
-                .mapToObj(i -> ours.get(i).get(Figure.RATE) / theirs.get(i).get(Figure.RATE)));
+                .mapToObj(i -> ours.get(i).get(figure) / theirs.get(i).get(figure)));
     }
 
     private static Spread spread(Stream<Double> values) {
@@ -82,9 +86,16 @@ final class Results {
     }
 
     void addTo(FigureFile file) {
-        for (String server : samples.keySet()) {
+        List<String> servers = List.copyOf(samples.keySet());
+        for (String server : servers) {
             for (Figure figure : Figure.values()) {
                 file.add(workload.name(), server, figure.title, spread(server, figure));
+            }
+            for (String peer : servers.subList(servers.indexOf(server) + 1, servers.size())) {
+                for (Figure figure : List.of(Figure.RATE, Figure.CPU)) {
+                    file.add(
+                            workload.name(), server, FigureFile.ratio(figure.title, peer), ratio(server, peer, figure));
+                }
             }
         }
     }

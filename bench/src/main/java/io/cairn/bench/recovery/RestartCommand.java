@@ -162,6 +162,10 @@ public final class RestartCommand extends Benchmark {
                     restarts.stream().mapToLong(Restart::acknowledged).sum();
             long missing = restarts.stream().mapToLong(Restart::missing).sum();
             figures.add("restart", names.get(i), FigureFile.SECONDS, spread);
+            if (i > 0) {
+                Spread ratios = Spread.ofRatios(found.get(0), restarts, Restart::seconds);
+                figures.add("restart", names.get(0), FigureFile.ratio(FigureFile.SECONDS, names.get(i)), ratios);
+            }
             figures.add("restart", names.get(i), FigureFile.ACKNOWLEDGED, (double) acknowledged);
             figures.add("restart", names.get(i), FigureFile.LOST, (double) missing);
             table.row(names.get(i), spread.cells("%.2f"), text("%,d", acknowledged), text("%,d", missing));

@@ -167,7 +167,13 @@ record ReportContent(ReportData data) {
             summarize(table, dataset, sustained.mix("reads and updates per second", kind), CAIRN, KVROCKS, RATE);
             summarize(table, "", sustained.fixedRate("p99 in ms", kind), CAIRN, KVROCKS, P99);
             summarize(table, "", sustained.mix(AMPLIFICATION, kind), CAIRN, KVROCKS, AMPLIFICATION);
-            summarize(table, "", sustained.mix("data files, GB", kind), CAIRN, KVROCKS, FigureFile.FILES);
+            summarize(
+                    table,
+                    "",
+                    sustained.mix("peak size of the data files, GB", kind),
+                    CAIRN,
+                    KVROCKS,
+                    FigureFile.FILES);
         }
         String small = "16,000,000 small keys in 512 MiB";
         summarize(table, small, data.workload("GET per second", "small-keys", "GET"), CAIRN, KVROCKS, RATE);
@@ -289,7 +295,7 @@ record ReportContent(ReportData data) {
                     row.label(),
                     row.median(CAIRN, RATE),
                     row.median(KVROCKS, RATE),
-                    row.range(CAIRN, "ratio to kvrocks") + row.level(CAIRN, KVROCKS, RATE),
+                    row.range(CAIRN, FigureFile.ratio(RATE, KVROCKS)) + row.level(CAIRN, KVROCKS, RATE),
                     row.median(CAIRN, P99),
                     row.median(KVROCKS, P99) + row.level(CAIRN, KVROCKS, P99),
                     row.median(CAIRN, CPU),

@@ -45,15 +45,31 @@ record ReportData(Map<String, StepResult> steps) {
             return text(server, quantity, Spread::text);
         }
 
-        /** Returns whether two servers have several rounds, whose ranges overlap. */
-        boolean isLevel(String server, String other, String quantity) {
+        /** Returns whether the rounds of a server overlap with those of a peer, and the peer did not win them all. */
+        boolean isLevel(String server, String peer, String quantity) {
+            if (quantity.equals(FigureFile.FILES) || isUnsustained(server) || isUnsustained(peer)) {
+                return false;
+            }
             Spread own = find(server, quantity).orElse(null);
-            Spread theirs = find(other, quantity).orElse(null);
-            return own != null
-                    && theirs != null
-                    && (own.min() < own.max() || theirs.min() < theirs.max())
+            Spread theirs = find(peer, quantity).orElse(null);
+            if (own == null || theirs == null || !overlap(own, theirs)) {
+                return false;
+            }
+            // Older results lack the ratios. A peer that won every round also has the better median and extremes.
+            Spread ratios = find(server, FigureFile.ratio(quantity, peer))
+                    .orElseGet(() -> Spread.of(
+                            own.min() / theirs.min(), own.median() / theirs.median(), own.max() / theirs.max()));
+            return quantity.equals(FigureFile.RATE) ? ratios.max() >= 1 : ratios.min() <= 1;
+        }
+
+        private static boolean overlap(Spread own, Spread theirs) {
+            return (own.min() < own.max() || theirs.min() < theirs.max())
                     && own.min() <= theirs.max()
                     && theirs.min() <= own.max();
+        }
+
+        private boolean isUnsustained(String server) {
+            return find(server, FigureFile.UNSUSTAINED).isPresent();
         }
 
         /** Returns the remark that follows a result if the servers are level, and otherwise an empty string. */
@@ -66,10 +82,11 @@ record ReportData(Map<String, StepResult> steps) {
         }
 
         private String text(String server, String quantity, Function<Spread, String> format) {
-            return find(server, FigureFile.ABANDONED)
+            String result = find(server, FigureFile.ABANDONED)
                     .map(limit -> "over " + Spread.rounded(limit.min()))
                     .or(() -> find(server, quantity).map(format))
                     .orElse(MISSING);
+            return isUnsustained(server) ? result + ", rate not sustained" : result;
         }
     }
 }

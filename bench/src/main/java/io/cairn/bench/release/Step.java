@@ -10,7 +10,7 @@ import java.util.Set;
  * <p><i>Immutable.</i>
  *
  * @param command the arguments of {@code cairn-bench}, separated by spaces
- * @param keepsDatasets whether the benchmark gets {@code --data}
+ * @param keepsDatasets whether the benchmark gets the shared directory as {@code --data}
  */
 record Step(String name, String command, boolean keepsDatasets) {
     private static final String ROUNDS = " --rounds 3 --seconds 10 --warmup 40";
@@ -109,6 +109,11 @@ record Step(String name, String command, boolean keepsDatasets) {
 
     List<String> arguments() {
         return List.of(command.split(" "));
+    }
+
+    /** Returns whether the benchmark loads datasets that must be deleted even if it fails or is killed. */
+    boolean discardsDatasets() {
+        return arguments().get(0).equals("sustained");
     }
 
     /** Returns whether the benchmark also writes an HTML report. */

@@ -5,6 +5,7 @@ import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
@@ -70,7 +71,9 @@ record StepRunner(Path launcher, Setup setup, Path datasets, long limitSeconds, 
                         command, "--out", scratch.path().resolve("report.html").toString());
             }
             long started = System.nanoTime();
-            String failure = execute(command);
+            String failure = step.discardsDatasets()
+                    ? executeAndDiscard(command, datasets.resolve(step.name()))
+                    : execute(command);
             return new StepResult(
                     step.command(),
                     setup,
@@ -79,6 +82,25 @@ record StepRunner(Path launcher, Setup setup, Path datasets, long limitSeconds, 
                     failure,
                     FigureFile.read(figures, Spread.class));
         }
+    }
+
+    /** Gives a benchmark an empty directory for its data. Only the servers' logs remain, and only after a failure. */
+    private @Nullable String executeAndDiscard(List<String> command, Path data)
+            throws IOException, InterruptedException {
+        Scratch.delete(data); // An interrupted report may have left the datasets of another build.
+        Collections.addAll(command, "--data", Files.createDirectories(data).toString());
+        String failure = execute(command);
+        if (failure == null) {
+            Scratch.delete(data);
+            return null;
+        }
+        for (Path file : Scratch.sizes(data).keySet()) {
+            // The WAL files of RocksDB have the same suffix, but are deeper in the tree.
+            if (!data.getFileSystem().getPathMatcher("glob:run-*/*.log").matches(data.relativize(file))) {
+                Files.deleteIfExists(file);
+            }
+        }
+        return failure;
     }
 
     /** Returns the reason for a failure, or null. */

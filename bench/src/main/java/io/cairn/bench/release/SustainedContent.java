@@ -22,9 +22,11 @@ record SustainedContent(ReportData data) {
     private static final int MINUTES = 10;
     private static final String IMAGE = "![Requests per second of Cairn and Kvrocks in each of ten minutes]";
 
+    /** Returns whether both steps are complete. */
     boolean isMeasured() {
         return KINDS.stream()
-                .anyMatch(kind -> mix("", kind).find(CAIRN, FigureFile.RATE).isPresent());
+                .map(kind -> data.steps().get("sustained-" + kind))
+                .allMatch(step -> step != null && step.failure() == null);
     }
 
     Workload mix(String label, String kind) {
@@ -56,7 +58,7 @@ record SustainedContent(ReportData data) {
             row(table, kind, mix("requests per second", kind), FigureFile.RATE);
             row(table, "", mix("CPU time per request, µs", kind), FigureFile.CPU);
             row(table, "", mix(FigureFile.AMPLIFICATION, kind), FigureFile.AMPLIFICATION);
-            row(table, "", mix("data files, GB", kind), FigureFile.FILES);
+            row(table, "", mix("peak size of the data files, GB", kind), FigureFile.FILES);
             row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
             Workload answered = fixedRate("", kind);
             table.row(

@@ -26,6 +26,7 @@ import picocli.CommandLine.Option;
  *
  * <p>The file is a JSON object. A name has the form {@code workload / server / quantity}, and its value is the array
  * {@code [median, lowest, highest]}. The file is replaced after each result, so a run that fails keeps the earlier ones.
+ * For the rate and the CPU time of its mix, {@code sustained} saves the mean in place of the median.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -40,8 +41,11 @@ public final class FigureFile {
     public static final String RATIO_TO_IDLE = "ratio to an idle restart";
     public static final String UNAPPLIED = "unapplied MB";
     public static final String AMPLIFICATION = "bytes written per byte of updates";
-    public static final String FILES = "data files GB";
+    public static final String FILES = "peak data files GB";
     public static final String OFFERED = "offered requests/s";
+
+    /** The offered rate, for a server that did not sustain it. */
+    public static final String UNSUSTAINED = "unsustained requests/s";
 
     /** Replaces {@link #SECONDS} for work that was abandoned at its time limit. */
     public static final String ABANDONED = "abandoned after seconds";
@@ -63,6 +67,11 @@ public final class FigureFile {
     /** Returns the name of a figure. */
     public static String name(String... parts) {
         return String.join(" / ", parts);
+    }
+
+    /** Returns the quantity that holds the ratios of another quantity to that of a peer within each round. */
+    public static String ratio(String quantity, String peer) {
+        return (quantity.equals(RATE) ? "" : quantity + ", ") + "ratio to " + peer;
     }
 
     /** Saves the result of a single round. */

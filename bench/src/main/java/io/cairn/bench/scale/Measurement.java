@@ -5,6 +5,8 @@ import static io.cairn.bench.report.Text.text;
 import io.cairn.bench.load.Load;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.FigureFile;
+import io.cairn.bench.report.Spread;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -29,6 +31,25 @@ record Measurement(Load.Outcome outcome, Usage usage) implements Rate {
                 FigureFile.P99, millis(99),
                 FigureFile.CPU, usage.cpuNanos() / 1e3 / outcome.done(),
                 FigureFile.READ_CALLS, (double) usage.readCalls() / outcome.done());
+    }
+
+    /** Returns the rate over all rounds in place of the median, which would hide stalls, and the range of the rounds. */
+    static Spread meanRate(List<Measurement> rounds) {
+        double seconds =
+                rounds.stream().mapToDouble(round -> round.outcome.seconds()).sum();
+        Spread range = Spread.of(rounds, Measurement::perSecond);
+        return new Spread(requests(rounds) / seconds, range.min(), range.max());
+    }
+
+    /** Returns the CPU time per request in the same way. A round without a reply counts as one request in the range. */
+    static Spread meanCpuMicros(List<Measurement> rounds) {
+        long nanos = rounds.stream().mapToLong(round -> round.usage.cpuNanos()).sum();
+        Spread range = Spread.of(rounds, round -> round.usage.cpuNanos() / 1e3 / Math.max(1, round.outcome.done()));
+        return new Spread(nanos / 1e3 / requests(rounds), range.min(), range.max());
+    }
+
+    static long requests(List<Measurement> rounds) {
+        return rounds.stream().mapToLong(round -> round.outcome.done()).sum();
     }
 
     double readBytesPerRequest() {

@@ -2,6 +2,7 @@ package io.cairn.bench.scale;
 
 import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Turn;
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -102,7 +103,12 @@ final class Rotation implements AutoCloseable {
         testbed.print(
                 first, what, "ratio to %s: %s%s", peer.name(), ratio.range("%.2f"), isEstimate ? ", ESTIMATED" : "");
         if (!isEstimate) {
-            testbed.save(first, what, "ratio to " + peer.name(), ratio);
+            testbed.save(first, what, FigureFile.ratio(FigureFile.RATE, peer.name()), ratio);
+            for (String quantity : List.of(FigureFile.P99, FigureFile.CPU, FigureFile.SECONDS)) {
+                Spread ratios = Spread.<Rate>ofRatios(
+                        own, other, round -> round.figures().getOrDefault(quantity, Double.NaN));
+                testbed.save(first, what, FigureFile.ratio(quantity, peer.name()), ratios);
+            }
         }
     }
 

@@ -8,6 +8,7 @@ import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAccumulator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -42,8 +43,8 @@ public final class SustainedCommand extends Benchmark {
     @Mixin
     private TestbedOptions options = new TestbedOptions();
 
-    /** @param fileBytes the size of the SST and blob files afterwards */
-    private record Round(Measurement requests, long fileBytes) {}
+    /** @param peakBytes the largest sampled size of the SST and blob files */
+    private record Round(Measurement requests, long peakBytes) {}
 
     /** Measures one dataset after the other. */
     @Override
@@ -64,6 +65,11 @@ public final class SustainedCommand extends Benchmark {
     private void compare(Testbed testbed, TextDataset data) throws IOException, InterruptedException {
         List<Product> products =
                 options.products().stream().map(SustainedCommand::withLz4).toList();
+        for (Product product : products) {
+            // Cairn's bulk load compresses all files. Kvrocks would move some to its last level uncompressed.
+            testbed.directory(
+                    product.isCairn() ? product : product.with("--rocksdb.compression_start_level", "0"), data);
+        }
         WorkerTrial trial = new WorkerTrial(testbed, SlowDisk.LOCAL, testbed.megabytes(), PIPELINED, data.mix());
         trial.compare(products, data, nodes -> {
             nodes.run(1, node -> {
@@ -71,9 +77,15 @@ public final class SustainedCommand extends Benchmark {
                 return node.measure(PIPELINED, options.warmupSeconds(node.product()), data.mix());
             });
             List<List<Round>> results = nodes.run(rounds, node -> {
-                Measurement requests = node.measure(PIPELINED, options.writeSeconds, data.mix());
+                LongAccumulator peakBytes = new LongAccumulator(Math::max, 0);
+                Measurement requests = node.measure(
+                        PIPELINED,
+                        options.writeSeconds,
+                        data.mix(),
+                        () -> peakBytes.accumulate(
+                                Datasets.tableBytes(node.server().directory())));
                 testbed.print(node.product(), "round", "%s", requests);
-                return new Round(requests, Datasets.tableBytes(node.server().directory()));
+                return new Round(requests, peakBytes.get());
             });
             List<List<Measurement>> rates = results.stream()
                     .map(own -> own.stream().map(Round::requests).toList())
@@ -82,57 +94,76 @@ public final class SustainedCommand extends Benchmark {
             for (int i = 0; i < products.size(); i++) {
                 summarize(testbed, products.get(i), data, results.get(i));
             }
-            nodes.print("fixed rate", atFixedRate(testbed, nodes, data, slowest(rates)));
+            atFixedRate(testbed, nodes, products, data, lowestMean(rates));
         });
     }
 
-    /** With different algorithms, one server would trade CPU time for disk space and the other would not. */
+    /** Gives both servers the same algorithm, and Cairn's rule that the first two levels are not compressed. */
     private static Product withLz4(Product product) {
         return product.isCairn()
                 ? product.with("--rocksdb-compression", "lz4")
-                : product.with("--rocksdb.compression", "lz4", "--rocksdb.compression_start_level", "0");
+                : product.with("--rocksdb.compression", "lz4", "--rocksdb.compression_start_level", "2");
     }
 
     private static void summarize(Testbed testbed, Product product, TextDataset data, List<Round> results) {
-        long requests = 0;
-        long writtenBytes = 0;
-        for (int i = 0; i < results.size(); i++) {
-            Measurement round = results.get(i).requests();
-            requests += round.outcome().done();
-            writtenBytes += round.usage().writtenBytes();
-            testbed.save(product, "round " + (i + 1), FigureFile.RATE, Spread.of(round.perSecond()));
+        List<Measurement> all = results.stream().map(Round::requests).toList();
+        for (int i = 0; i < all.size(); i++) {
+            testbed.save(
+                    product,
+                    "round " + (i + 1),
+                    FigureFile.RATE,
+                    Spread.of(all.get(i).perSecond()));
         }
-        double amplification = writtenBytes / data.updatedBytes(requests);
-        Spread gigabytes = Spread.of(results, round -> round.fileBytes() / 1e9);
+        Spread rate = Measurement.meanRate(all);
+        Spread cpu = Measurement.meanCpuMicros(all);
+        long writtenBytes =
+                all.stream().mapToLong(round -> round.usage().writtenBytes()).sum();
+        double amplification = writtenBytes / data.updatedBytes(Measurement.requests(all));
+        double gigabytes = Spread.of(results, round -> round.peakBytes() / 1e9).max();
+        testbed.print(product, "all rounds", "%,.0f/s, %.1f µs CPU per request", rate.median(), cpu.median());
         testbed.print(
-                product, "disk", "%.1f %s; files of %s GB", amplification, FigureFile.AMPLIFICATION, gigabytes.text());
+                product, "disk", "%.1f %s; files of up to %.2f GB", amplification, FigureFile.AMPLIFICATION, gigabytes);
+        // The first two replace the medians that the rotation has saved.
+        testbed.save(product, "mix", FigureFile.RATE, rate);
+        testbed.save(product, "mix", FigureFile.CPU, cpu);
         testbed.save(product, "mix", FigureFile.AMPLIFICATION, Spread.of(amplification));
-        testbed.save(product, "mix", FigureFile.FILES, gigabytes);
+        testbed.save(product, "mix", FigureFile.FILES, Spread.of(gigabytes));
     }
 
-    /** Offers all servers half of the lowest rate with or without pipelines, and less if one does not sustain that. */
-    private List<List<Measurement>> atFixedRate(Testbed testbed, Rotation nodes, TextDataset data, double slowestRound)
+    /** Offers half of the lowest mean rate with or without pipelines, and less if a server does not sustain that. */
+    private void atFixedRate(
+            Testbed testbed, Rotation nodes, List<Product> products, TextDataset data, double pipelined)
             throws IOException, InterruptedException {
-        double perSecond = Math.min(slowestRound, slowest(withoutPipelines(nodes, data, 1, 0)));
-        for (int attempt = 1; ; attempt++) {
+        double perSecond = Math.min(pipelined, lowestMean(withoutPipelines(nodes, data, 0)));
+        List<List<Measurement>> results;
+        int attempts = 0;
+        do {
             perSecond = Math.max(1, perSecond / 2);
             testbed.print("offered rate", "%,.0f/s", perSecond);
-            testbed.save("fixed rate", Map.of(FigureFile.OFFERED, perSecond));
-            List<List<Measurement>> results = withoutPipelines(nodes, data, LATENCY_ROUNDS, perSecond);
-            if (slowest(results) >= SUSTAINED_SHARE * perSecond || attempt == LATENCY_ATTEMPTS) {
-                return results; // the report shows the offered rate beside the answered one
+            results = withoutPipelines(nodes, data, perSecond);
+        } while (++attempts < LATENCY_ATTEMPTS
+                && !sustains(results.stream().flatMap(List::stream).toList(), perSecond));
+        testbed.save("fixed rate", Map.of(FigureFile.OFFERED, perSecond));
+        nodes.print("fixed rate", results);
+        for (int i = 0; i < products.size(); i++) {
+            if (!sustains(results.get(i), perSecond)) {
+                testbed.print(products.get(i), "fixed rate", "the rate of %,.0f/s was NOT SUSTAINED", perSecond);
+                testbed.save(products.get(i), "fixed rate", FigureFile.UNSUSTAINED, Spread.of(perSecond));
             }
         }
     }
 
-    private List<List<Measurement>> withoutPipelines(Rotation nodes, TextDataset data, int count, double perSecond)
+    private List<List<Measurement>> withoutPipelines(Rotation nodes, TextDataset data, double perSecond)
             throws IOException, InterruptedException {
         Node.Clients clients = new Node.Clients(PIPELINED.connections(), 1, perSecond);
-        return nodes.run(count, node -> node.measure(clients, options.seconds, data.mix()));
+        return nodes.run(LATENCY_ROUNDS, node -> node.measure(clients, options.seconds, data.mix()));
     }
 
-    private static double slowest(List<List<Measurement>> results) {
-        return Spread.of(results.stream().flatMap(List::stream).toList(), Measurement::perSecond)
-                .min();
+    static double lowestMean(List<List<Measurement>> byServer) {
+        return Spread.of(byServer, own -> Measurement.meanRate(own).median()).min();
+    }
+
+    static boolean sustains(List<Measurement> results, double perSecond) {
+        return results.stream().allMatch(round -> round.perSecond() >= SUSTAINED_SHARE * perSecond);
     }
 }

@@ -6,8 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.bench.process.Scratch;
+import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -87,13 +89,59 @@ class ReportPagesTest {
                 "text / round 2 / cairn / requests/s",
                 Spread.of(100));
         Map<String, String> before = ReportPages.all(Scratch.root(), new ReportData(Map.of()));
-        Map<String, String> after =
-                ReportPages.all(Scratch.root(), new ReportData(Map.of("sustained-hashes", result("1", null, figures))));
+        Map<String, String> after = ReportPages.all(Scratch.root(), sustained(null, figures));
+        for (ReportData partial : List.of(
+                sustained("exit status 1", figures),
+                new ReportData(Map.of("sustained-hashes", result("1", null, figures))))) {
+            assertFalse(
+                    ReportPages.all(Scratch.root(), partial).get("README.md").contains("5.4 GB"));
+        }
         assertFalse(before.get("README.md").contains("sustained.svg"));
         assertFalse(before.containsKey(SustainedContent.CHART_FILE));
         assertTrue(after.get("README.md").contains("sustained.svg"));
         assertTrue(after.get("README.md").contains("of hashes in 512 MiB | reads and updates per second | 200 |"));
         assertFalse(after.get(SustainedContent.CHART_FILE).contains("NaN"));
+    }
+
+    @Test
+    void aLossOfEveryPairedRoundIsNotLevel() {
+        Spread low = Spread.of(10, 20, 30);
+        Spread high = Spread.of(15, 25, 35);
+        assertFalse(isLevel(FigureFile.RATE, low, high, Spread.of(0.67, 0.86)));
+        assertTrue(isLevel(FigureFile.RATE, low, high, Spread.of(0.29, 2)));
+        assertFalse(isLevel(FigureFile.P99, high, low, Spread.of(1.17, 1.5)));
+        assertTrue(isLevel(FigureFile.P99, high, low, Spread.of(0.5, 3.5)));
+        assertFalse(isLevel(FigureFile.CPU, high, low, null));
+        assertTrue(isLevel(FigureFile.CPU, low, high, null));
+        assertFalse(isLevel(FigureFile.FILES, low, high, null));
+    }
+
+    @Test
+    void marksTheLatencyAtARateThatWasNotSustained() {
+        Map<String, Spread> figures = Map.of(
+                "text / fixed rate / cairn / p99 ms",
+                Spread.of(100, 300),
+                "text / fixed rate / kvrocks / p99 ms",
+                Spread.of(200, 400),
+                "text / fixed rate / cairn / " + FigureFile.UNSUSTAINED,
+                Spread.of(1000));
+        Map<String, String> sections = new ReportContent(sustained(null, figures)).sections();
+        assertTrue(sections.get("summary").contains("| 200, rate not sustained | Kvrocks: 300 |"));
+        assertTrue(sections.get("sustained").contains("| 200 (100 to 300), rate not sustained | 300 (200 to 400) |"));
+    }
+
+    private static boolean isLevel(String quantity, Spread own, Spread peer, Spread ratios) {
+        Map<String, Spread> figures =
+                new HashMap<>(Map.of("mix / cairn / " + quantity, own, "mix / peer / " + quantity, peer));
+        if (ratios != null) {
+            figures.put("mix / cairn / " + FigureFile.ratio(quantity, "peer"), ratios);
+        }
+        return new ReportData.Workload("", "mix", figures).isLevel("cairn", "peer", quantity);
+    }
+
+    private static ReportData sustained(String failure, Map<String, Spread> figures) {
+        return new ReportData(Map.of(
+                "sustained-sessions", result("1", null, figures), "sustained-hashes", result("1", failure, figures)));
     }
 
     private static StepResult result(String version, String failure, Map<String, Spread> figures) {

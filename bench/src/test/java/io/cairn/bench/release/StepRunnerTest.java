@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.bench.Main;
+import io.cairn.bench.process.Scratch;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -15,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -86,6 +88,25 @@ class StepRunnerTest {
         Step hanging = new Step("hanging", "hang", false);
         assertEquals(List.of("hanging"), runner(SETUP, 1).run(List.of(hanging), false, file));
         assertEquals("time limit of 1 s", result(hanging).failure());
+    }
+
+    @Test
+    void aSustainedStepLeavesOnlyTheLogsOfAFailure() throws Exception {
+        Files.writeString(launcher, """
+                #!/bin/sh
+                cd "${5:?}" && mkdir -p dataset run-1/node-1 || exit
+                touch dataset/1.sst run-1/node-1/2.log run-1/node-1.log
+                [ -e ../succeeds ]
+                """);
+        Step step = new Step("long", "sustained", false);
+        Path data = directory.resolve("long");
+        assertEquals(List.of("long"), run(SETUP, false, step));
+        assertEquals(
+                Set.of(data.resolve("run-1/node-1.log")), Scratch.sizes(data).keySet());
+
+        Files.createFile(directory.resolve("succeeds"));
+        assertEquals(List.of(), run(SETUP, false, step));
+        assertTrue(Files.notExists(data));
     }
 
     @Test
