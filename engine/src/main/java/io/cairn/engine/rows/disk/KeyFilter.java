@@ -6,11 +6,13 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.Spill;
+import io.cairn.engine.rows.buffer.FlushThreads;
 import io.cairn.engine.rows.buffer.Table;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -41,6 +43,7 @@ final class KeyFilter {
     private static final Logger LOG = LoggerFactory.getLogger(KeyFilter.class);
 
     private final Path directory;
+    private final int flushThreads;
 
     // Written under the monitor, which a flush holds throughout.
     private volatile @Nullable BloomBits current;
@@ -50,7 +53,8 @@ final class KeyFilter {
     private boolean isFlushIncomplete; // a flush has failed, so RocksDB's state may not be the one after a crash
 
     /** Creates a filter that proves nothing yet, for a store with the given flush ID. */
-    KeyFilter(Path directory, long flushId) {
+    KeyFilter(Path directory, long flushId, int flushThreads) {
+        this.flushThreads = flushThreads;
         this.directory = directory;
         this.flushId = flushId;
         KeyFilterFile.deletePartial(directory);
@@ -116,19 +120,35 @@ final class KeyFilter {
     }
 
     private void add(Table keys, long id) {
+        long[][] parts = new long[Math.min(flushThreads, 1 + keys.size() / BloomBits.BATCH_HASHES)][];
+        int each = keys.size() / parts.length + 1;
+        FlushThreads.run(
+                parts.length,
+                part -> parts[part] = hashes(keys, part * each, Math.min(keys.size(), (part + 1) * each)));
         long[] hashes = new long[BloomBits.BATCH_HASHES];
         int count = 0;
-        for (int entry = 0; entry < keys.size(); entry++) {
+        for (long[] part : parts) {
+            for (long hash : part) {
+                hashes[count++] = hash;
+                if (count == hashes.length) {
+                    add(hashes, count, NO_FLUSH_ID);
+                    count = 0;
+                }
+            }
+        }
+        add(hashes, count, id);
+    }
+
+    private static long[] hashes(Table keys, int from, int to) {
+        long[] hashes = new long[to - from];
+        int count = 0;
+        for (int entry = from; entry < to; entry++) {
             byte[] key = keys.liveKey(entry);
             if (key != null) {
                 hashes[count++] = RowHash.wideOfMetaKey(key);
             }
-            if (count == hashes.length) {
-                add(hashes, count, NO_FLUSH_ID);
-                count = 0;
-            }
         }
-        add(hashes, count, id);
+        return count == hashes.length ? hashes : Arrays.copyOf(hashes, count);
     }
 
     private void add(Spill spill) {

@@ -116,7 +116,7 @@ public final class RocksRowStore implements DiskStore {
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
-        KeyFilter keys = new KeyFilter(directory, files.flushId());
+        KeyFilter keys = new KeyFilter(directory, files.flushId(), options.flushThreads());
         // Before the write buffer exists, which may flush rows from the journal at once.
         keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
         this.compression = new CompressionStatistics(database, directory);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Records;
@@ -22,6 +23,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.function.LongConsumer;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.AfterEach;
@@ -44,7 +46,7 @@ class KeyFilterTest {
     }
 
     private KeyFilter open() {
-        KeyFilter filter = new KeyFilter(directory, storedId);
+        KeyFilter filter = new KeyFilter(directory, storedId, 3);
         opened.add(filter);
         filter.load(BYTES);
         return filter;
@@ -97,6 +99,19 @@ class KeyFilterTest {
         assertHas(filter, 1);
         assertFalse(filter.build(BYTES, bits -> false));
         assertHas(filter, 1);
+    }
+
+    @Test
+    void aFlushThatIsDividedAmongThreadsAddsEveryKey() {
+        KeyFilter filter = open();
+        filter.build(1 << 20, bits -> true);
+        int[] numbers = IntStream.rangeClosed(0, 3 * BloomBits.BATCH_HASHES + 1).toArray();
+        Table table = new Table(Family.META, new Records(0), 1);
+        table.add(0, key(-1), RowChanges.DELETED);
+        for (int number : numbers) {
+            table.add(0, key(number), new byte[1]);
+        }
+        filter.flush(table, null, id -> assertHas(filter, numbers));
     }
 
     @Test
