@@ -1,6 +1,7 @@
 package io.cairn.engine.rows;
 
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
@@ -137,6 +138,11 @@ public interface RowStore extends RowView, RowSink {
      */
     default int touchElements(long version, int[] hashes, int count) {
         return 0;
+    }
+
+    /** Returns the indexes of those ROWS keys whose rows are known, without being copied, to differ from a value. */
+    default BitSet knownToDiffer(byte[][] keys, byte[] value) {
+        return new BitSet();
     }
 
     /**

@@ -16,6 +16,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiPredicate;
@@ -70,6 +71,16 @@ public final class RowAccess {
         byte[] own = rows.find(family, key);
         byte[] row = own == null && !trash.isUnwritten(family, key) ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
+    }
+
+    /** Returns the indexes of those ROWS keys whose rows need not be read to know that they differ from a value. */
+    public BitSet knownToDiffer(byte[][] keys, byte[] value) {
+        BitSet differing = access.keyspace().store().knownToDiffer(keys, value);
+        for (int i = differing.nextSetBit(0); i >= 0; i = differing.nextSetBit(i + 1)) {
+            needs.countRow();
+            differing.set(i, rows.find(Family.ROWS, keys[i]) == null);
+        }
+        return differing;
     }
 
     /** Like {@link #get} for several small rows of ROWS. Those that are not in memory are read in parallel. */

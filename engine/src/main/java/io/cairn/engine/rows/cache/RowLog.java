@@ -141,7 +141,7 @@ final class RowLog {
     }
 
     /**
-     * Like {@link #read}, but returns what {@code reader} extracts from the row, which must exist. The reader may see
+     * Like {@link #read}, but returns what {@code reader} extracts from the row. An absent row is {@link #OTHER}. The reader may see
      * arbitrary bytes, in which case its result is discarded.
      */
     byte[] readInPlace(
@@ -156,7 +156,10 @@ final class RowLog {
             return TORN;
         }
         try {
-            byte[] result = isFor(segment, at, kind, hash, namespace, key) ? reader.apply(row(segment, at)) : OTHER;
+            byte[] result = isFor(segment, at, kind, hash, namespace, key)
+                            && (short) SHORT.get(segment, at + ROW_LENGTH_AT) != NO_ROW
+                    ? reader.apply(row(segment, at))
+                    : OTHER;
             return isTorn(segment, at, version, position) ? TORN : result;
         } catch (IndexOutOfBoundsException e) {
             if (isTorn(segment, at, version, position)) {
@@ -164,6 +167,12 @@ final class RowLog {
             }
             throw e;
         }
+    }
+
+    /** Whether the record at a position is certain to be a row of the key, and to have other bytes than a value. */
+    boolean differs(long position, int kind, int hash, byte[] key, ByteBuffer value) {
+        byte[] result = readInPlace(position, kind, hash, 0, key, row -> row.equals(value) ? OTHER : key);
+        return result == key;
     }
 
     private static ByteBuffer row(ByteBuffer segment, int at) {

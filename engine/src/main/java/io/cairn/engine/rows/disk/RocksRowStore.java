@@ -40,6 +40,7 @@ import io.cairn.engine.rows.rocks.StateCopy;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.platform.BootId;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -265,6 +266,12 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public int touchElements(long version, int[] hashes, int count) {
         return reader.touchElements(version, hashes, count);
+    }
+
+    @Override
+    public BitSet knownToDiffer(byte[][] keys, byte[] value) {
+        RowCache elements = caches.of(Family.ROWS);
+        return elements == null ? new BitSet() : elements.differing(keys, value);
     }
 
     @Override

@@ -21,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -488,8 +489,11 @@ final class ListRows {
                 }
                 long first = blocks.first();
                 int slots = (int) (blocks.last() - first) + 1;
+                byte[][] keys = new byte[ListBlock.fits(item) ? 0 : slots][];
+                Arrays.setAll(keys, i -> outsideKey(version, first + i));
+                BitSet differing = batch.rows().knownToDiffer(keys, item);
                 for (int i = 0; i < slots; i++) {
-                    equal[i] = equals(block, first + i, item);
+                    equal[i] = !differing.get(i) && equals(block, first + i, item);
                 }
                 for (int i = 0; i < slots; i++) {
                     int slot = fromTail ? slots - 1 - i : i;

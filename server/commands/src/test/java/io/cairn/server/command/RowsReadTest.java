@@ -10,7 +10,9 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.memory.MemoryRowStore;
+import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.differential.Families;
 import io.cairn.server.differential.Node;
 import java.io.IOException;
@@ -83,6 +85,21 @@ class RowsReadTest {
             assertTrue(readsOf(node, "SCAN 0 COUNT 100000") >= 5000);
             assertTrue(readsOf(node, "SCAN 0 MATCH trail:* COUNT 100000") < 10, "reads: " + reads);
             assertTrue(readsOf(node, "KEYS trail:?") < 10, "reads: " + reads);
+        }
+    }
+
+    @Test
+    void comparesCachedListItemsInPlaceUnlessTheBatchHasChangedThem() throws IOException {
+        String job = "j".repeat(500);
+        RowStore store = RocksRowStore.open(directory.resolve("store"), RocksOptions.small());
+        try (Node node = new Node(counted(RowStore.class, store), directory, () -> 1, new Random(1))) {
+            for (int i = 0; i < 500; i++) {
+                node.call("RPUSH", "jobs", job + i);
+            }
+            assertTrue(readsOf(node, "LPOS jobs " + job + 499) < 50, "reads: " + reads);
+            assertEquals(499L, node.call("LPOS", "jobs", job + 499));
+            node.call("LSET", "jobs", "300", job + 499);
+            assertEquals(300L, node.call("LPOS", "jobs", job + 499));
         }
     }
 
