@@ -12,6 +12,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -46,6 +47,7 @@ final class OpenIndex implements Closeable {
     private final Schema schema;
     private final PendingWrites pending;
     private final IndexFiles files;
+    private final Readers readers;
     private final String generation;
     private final Clock clock;
     private final LongAdder readKeys = new LongAdder();
@@ -70,6 +72,7 @@ final class OpenIndex implements Closeable {
         this.schema = schema;
         this.pending = pending;
         this.files = files;
+        this.readers = readers;
         this.clock = clock;
         maintainedNanos = clock.monotonicNanos();
         committedNanos = maintainedNanos;
@@ -272,8 +275,17 @@ final class OpenIndex implements Closeable {
             if (documents.isEmpty()) {
                 locked.add(keys.get(at));
             }
+            Map<Document, Difference> differences = new HashMap<>();
             for (Document document : documents) {
-                Difference difference = stored == null ? Difference.VALUES : stored.compare(document);
+                differences.put(document, stored == null ? Difference.VALUES : stored.compare(document));
+            }
+            if (!schema.textFields().isEmpty()) {
+                readers.analyzeAhead(documents.stream()
+                        .filter(each -> differences.get(each) != Difference.NONE)
+                        .toList());
+            }
+            for (Document document : documents) {
+                Difference difference = differences.get(document);
                 // For a few keys of a large index, rewriting their documents is cheaper than rewriting the column.
                 if (difference == Difference.EXPIRY && columnBytes <= keys.size() * document.heapBytes()) {
                     files.putExpiry(document.key(), document.expireAtMillis());

@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The threads that read documents ahead of the indexer during builds. The fields of a large hash are stored apart from
  * its key, so each document can take a disk read. All builds share a fixed number of reads, which bounds their heap.
+ * These threads also analyze long texts for the indexer.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,6 +25,11 @@ final class Readers implements AutoCloseable {
     private static final int THREADS = 3;
     private static final int MAX_READS = 2 * THREADS;
     private static final int IDLE_SECONDS = 10;
+
+    /** A smaller document is not worth a handoff, and the analysis of a larger one needs a reservation of heap. */
+    private static final int MIN_ANALYZED_BYTES = 2 << 10;
+
+    private static final int MAX_ANALYZED_BYTES = 32 << 10;
 
     private final EngineContext context;
     private final Semaphore reads = new Semaphore(MAX_READS);
@@ -45,6 +51,24 @@ final class Readers implements AutoCloseable {
     @Nullable
     CompletableFuture<List<Document>> tryStart(Function<DocumentReader, List<Document>> read) {
         return reads.tryAcquire() ? CompletableFuture.supplyAsync(() -> run(read), threads) : null;
+    }
+
+    /**
+     * Starts to analyze documents from the last to the first, while the indexer takes them from the other end. It
+     * analyzes those itself that this has not reached.
+     */
+    void analyzeAhead(List<Document> documents) {
+        List<Document> suitable = documents.stream()
+                .skip(1)
+                .filter(each -> each.valueBytes() >= MIN_ANALYZED_BYTES && each.valueBytes() <= MAX_ANALYZED_BYTES)
+                .toList();
+        if (!suitable.isEmpty() && threads.getActiveCount() + threads.getQueue().size() == 0) {
+            threads.execute(() -> {
+                for (int i = suitable.size() - 1; i >= 0; i--) {
+                    suitable.get(i).analyze();
+                }
+            });
+        }
     }
 
     private List<Document> run(Function<DocumentReader, List<Document>> read) {

@@ -41,6 +41,7 @@ public final class Document {
     private final long heapBytes;
     private final long valueBytes;
     private final long storedBytes;
+    private volatile float maxFrequency = Float.NaN; // until the texts are analyzed
 
     /**
      * @param row the key's meta row, or null if it does not exist or has another type
@@ -212,6 +213,18 @@ public final class Document {
 
     /** Returns the weighted frequency of the most frequent term in all TEXT fields. */
     public float maxFrequency() {
+        analyze();
+        return maxFrequency;
+    }
+
+    /** Analyzes the TEXT fields, unless that has been done. */
+    public void analyze() {
+        if (Float.isNaN(maxFrequency)) {
+            maxFrequency = countMaxFrequency();
+        }
+    }
+
+    private float countMaxFrequency() {
         int count = schema.textFields().stream()
                 .mapToInt(field -> words(field).size())
                 .sum();
