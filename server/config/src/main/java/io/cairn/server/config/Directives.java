@@ -598,7 +598,7 @@ public final class Directives {
     public static final Directive METRICS_LOGIN = MONITORING
             .directive(Kind.YES_NO, "metrics-login", "no")
             .doc(
-                    "Whether metrics-port requires the name and password of an ACL user (HTTP basic authentication), except for /live and /ready.");
+                    "Whether metrics-port requires the name and password of an ACL user (HTTP basic authentication), except for /live, /ready and /primary.");
 
     private static final Section ENCODINGS = new Section("encodings");
 
