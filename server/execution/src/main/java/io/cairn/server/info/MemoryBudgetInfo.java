@@ -3,6 +3,7 @@ package io.cairn.server.info;
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.netty.buffer.PooledByteBufAllocator;
+import java.lang.management.ManagementFactory;
 import java.util.Map;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -43,7 +44,7 @@ public final class MemoryBudgetInfo {
                 fields,
                 "heap",
                 budget.heapBytes() + HeapLimit.HEADROOM_BYTES,
-                ProcessInfo.Beans.MEMORY.getHeapMemoryUsage().getUsed());
+                ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();
         long other = otherBytes.getAsLong() + metrics.getOrDefault("key_filter_bytes", 0L);

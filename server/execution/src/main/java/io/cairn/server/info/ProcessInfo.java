@@ -31,7 +31,7 @@ public final class ProcessInfo {
     private static final double TICKS_PER_SECOND = 100; // sysconf(_SC_CLK_TCK) on every Linux platform that has a JVM
 
     /** Finding a bean takes longer than reading it. They are loaded on first use, which keeps them out of the startup. */
-    static final class Beans {
+    private static final class Beans {
         static final MemoryMXBean MEMORY = ManagementFactory.getMemoryMXBean();
         static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
         static final List<BufferPoolMXBean> BUFFERS = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class);
