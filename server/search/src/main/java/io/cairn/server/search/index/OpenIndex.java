@@ -281,7 +281,8 @@ final class OpenIndex implements Closeable {
             }
             if (!schema.textFields().isEmpty()) {
                 readers.analyzeAhead(documents.stream()
-                        .filter(each -> differences.get(each) != Difference.NONE)
+                        .filter(each ->
+                                differences.get(each) != Difference.NONE && differences.get(each) != Difference.EXPIRY)
                         .toList());
             }
             for (Document document : documents) {

@@ -1,6 +1,7 @@
 package io.cairn.server.search.index;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.search.schema.Document;
 import java.util.List;
@@ -29,7 +30,7 @@ final class Readers implements AutoCloseable {
     /** A smaller document is not worth a handoff, and the analysis of a larger one needs a reservation of heap. */
     private static final int MIN_ANALYZED_BYTES = 2 << 10;
 
-    private static final int MAX_ANALYZED_BYTES = 32 << 10;
+    private static final int MAX_ANALYZED_BYTES = Math.min(32 << 10, LargeRows.THRESHOLD_BYTES / 8);
 
     private final EngineContext context;
     private final Semaphore reads = new Semaphore(MAX_READS);
@@ -55,7 +56,7 @@ final class Readers implements AutoCloseable {
 
     /**
      * Starts to analyze documents from the last to the first, while the indexer takes them from the other end. It
-     * analyzes those itself that this has not reached.
+     * analyzes those itself that this has not completed, and thus meets and reports any failure.
      */
     void analyzeAhead(List<Document> documents) {
         List<Document> suitable = documents.stream()
@@ -63,7 +64,7 @@ final class Readers implements AutoCloseable {
                 .filter(each -> each.valueBytes() >= MIN_ANALYZED_BYTES && each.valueBytes() <= MAX_ANALYZED_BYTES)
                 .toList();
         if (!suitable.isEmpty() && threads.getActiveCount() + threads.getQueue().size() == 0) {
-            threads.execute(() -> {
+            threads.submit(() -> {
                 for (int i = suitable.size() - 1; i >= 0; i--) {
                     suitable.get(i).analyze();
                 }
