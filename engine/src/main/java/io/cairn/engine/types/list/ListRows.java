@@ -489,11 +489,11 @@ final class ListRows {
                 }
                 long first = blocks.first();
                 int slots = (int) (blocks.last() - first) + 1;
-                byte[][] keys = new byte[ListBlock.fits(item) ? 0 : slots][];
-                Arrays.setAll(keys, i -> outsideKey(version, first + i));
-                BitSet differing = batch.rows().knownToDiffer(keys, item);
+                BitSet differing = !ListBlock.fits(item) && at(block, first).isOutside()
+                        ? knownToDiffer(first, slots, item)
+                        : null;
                 for (int i = 0; i < slots; i++) {
-                    equal[i] = !differing.get(i) && equals(block, first + i, item);
+                    equal[i] = (differing == null || !differing.get(i)) && equals(block, first + i, item);
                 }
                 for (int i = 0; i < slots; i++) {
                     int slot = fromTail ? slots - 1 - i : i;
@@ -503,6 +503,13 @@ final class ListRows {
                 }
             }
         }
+    }
+
+    /** Compares the items of a block in the row cache. That pays if they are long, which the first one suggests. */
+    private BitSet knownToDiffer(long first, int slots, byte[] item) {
+        byte[][] keys = new byte[slots][];
+        Arrays.setAll(keys, i -> outsideKey(version, first + i));
+        return batch.rows().knownToDiffer(keys, item);
     }
 
     private boolean equals(ListBlock block, long position, byte[] item) {
