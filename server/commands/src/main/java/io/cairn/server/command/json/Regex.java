@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.server.command.CommandException;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,7 +97,7 @@ final class Regex {
         for (Matcher next = CHARACTER.matcher(source); next.find(); ) {
             int point = next.group(1) != null
                     ? Integer.parseInt(next.group(1), 16)
-                    : next.group(2).codePointAt(0);
+                    : Objects.requireNonNull(next.group(2)).codePointAt(0);
             if (point >= FIRST_UNFOLDABLE
                     && (previous == '-' ? Math.min(beforePrevious, point) : point) <= LAST_UNFOLDABLE) {
                 return true;
