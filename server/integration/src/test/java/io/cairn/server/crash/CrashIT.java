@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 class CrashIT {
     private static final Logger LOG = LoggerFactory.getLogger(CrashIT.class);
 
-    private static final int MAX_WRITERS = 13; // each needs a database of its own
+    private static final int MAX_WRITERS = 7; // each needs two databases of its own
     private static final int LIVES = Tier.choose(3, 10);
     private static final List<Step> STEPS = List.of(
             Step.BEFORE_APPEND,
