@@ -59,8 +59,18 @@ async function checkpoints() {
   await saver.end();
 }
 
+// The shallow saver's putWrites reads the checkpoint and writes it back, which can undo a concurrent put on any server.
+function withSerialWrites(saver) {
+  let last = Promise.resolve();
+  for (const name of ['put', 'putWrites']) {
+    const write = saver[name].bind(saver);
+    saver[name] = (...args) => (last = last.then(() => write(...args)));
+  }
+  return saver;
+}
+
 async function shallowCheckpoints() {
-  const saver = await ShallowRedisSaver.fromUrl(url);
+  const saver = withSerialWrites(await ShallowRedisSaver.fromUrl(url));
   const graph = compile(saver);
   await graph.invoke({ log: [] }, thread('shallow-1'));
   assert.deepEqual((await graph.invoke(new Command({ resume: 'yes' }), thread('shallow-1'))).log, ['draft', 'yes']);
