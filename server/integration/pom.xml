@@ -147,5 +147,43 @@
         </dependency>
       </dependencies>
     </profile>
+    <!-- Outside the CI tier, the tests with the tag "alone" need all CPUs, and so run after the others in one JVM. -->
+    <profile>
+      <id>alone</id>
+      <activation>
+        <property>
+          <name>cairn.tier</name>
+          <value>!ci</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default</id>
+                <configuration>
+                  <excludedGroups>alone</excludedGroups>
+                </configuration>
+              </execution>
+              <execution>
+                <id>alone</id>
+                <goals>
+                  <goal>integration-test</goal>
+                </goals>
+                <configuration>
+                  <groups>(${cairn.test.integration}) &amp; alone</groups>
+                  <forkCount>1</forkCount>
+                  <!-- Otherwise the report would replace that of the other methods of the class. -->
+                  <reportNameSuffix>alone</reportNameSuffix>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>

@@ -38,6 +38,7 @@ class ShardFaultsIT {
 
     @Seeded(runs = 1, longRuns = 3)
     @Tag("full")
+    @Tag("alone")
     void writesResumeAndNoneIsLost(long seed) throws Exception {
         createShard(seed);
         trials.requireWritesToResume(30);
@@ -51,6 +52,7 @@ class ShardFaultsIT {
     }
 
     @Seeded(runs = 1, longRuns = 3)
+    @Tag("alone")
     void writesResumeAndNoneIsLostInAStandaloneGroup(long seed) throws Exception {
         createGroup(seed);
         trials.requireWritesToResume(Tier.choose(3, 30));
@@ -58,6 +60,7 @@ class ShardFaultsIT {
 
     @Test
     @Tag("full")
+    @Tag("alone")
     void heavyWorkChangesNoRole() throws Exception {
         createGroup(0);
         for (HeavyWork work : HeavyWork.values()) {
