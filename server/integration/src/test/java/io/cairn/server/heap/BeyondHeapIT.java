@@ -123,6 +123,7 @@ final class BeyondHeapIT {
                                 .toList());
             }
         }
+        plan.keySet().retainAll(Tier.rotate(1, List.copyOf(plan.keySet())));
         return plan;
     }
 
