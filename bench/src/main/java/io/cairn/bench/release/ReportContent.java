@@ -52,6 +52,7 @@ record ReportContent(ReportData data) {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put("setup", setup());
         sections.put("summary", summary());
+        sections.put("weakest", new WeakestRates(ratesBesideKvrocks()).section());
         sections.put("throughput", throughput());
         sections.put("latency", latency());
         sections.put("small keys", besideKvrocks("command", smallKeys()));
@@ -127,6 +128,17 @@ record ReportContent(ReportData data) {
         return KINDS.stream()
                 .map(kind -> data.workload(label(kind), stepPrefix + kind, workload))
                 .toList();
+    }
+
+    private List<Workload> ratesBesideKvrocks() {
+        List<Workload> all = new ArrayList<>();
+        SustainedContent sustained = new SustainedContent(data);
+        SustainedContent.KINDS.forEach(kind -> all.add(sustained.mix(kind + ", ten times the memory", kind)));
+        smallKeys().forEach(row -> all.add(row.qualified("small values")));
+        kinds("", ZIPF).forEach(row -> all.add(row.qualified("Zipf distribution")));
+        kinds("", UNIFORM).forEach(row -> all.add(row.qualified("uniform distribution")));
+        kinds("slow-", UNIFORM).forEach(row -> all.add(row.qualified("slow disk")));
+        return all;
     }
 
     private static String label(String kind) {

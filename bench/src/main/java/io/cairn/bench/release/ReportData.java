@@ -29,6 +29,11 @@ record ReportData(Map<String, StepResult> steps) {
 
     /** A row of a table, or a group of bars. */
     record Workload(String label, String name, Map<String, Spread> figures) {
+        /** Returns this workload with a label that also names its conditions. */
+        Workload qualified(String conditions) {
+            return new Workload(label + ", " + conditions, name, figures);
+        }
+
         Optional<Spread> find(String server, String quantity) {
             String suffix = FigureFile.name("", name, server, quantity);
             return figures.entrySet().stream()

@@ -1,0 +1,48 @@
+package io.cairn.bench.release;
+
+import static io.cairn.bench.report.FigureFile.RATE;
+
+import io.cairn.bench.release.ReportData.Workload;
+import io.cairn.bench.report.FigureFile;
+import io.cairn.bench.report.ResultTable;
+import io.cairn.bench.report.Spread;
+import java.util.Comparator;
+import java.util.List;
+
+/**
+ * The workloads in which Cairn is furthest behind Kvrocks. They are selected from the results, so that the README names
+ * the right ones after every measurement.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param workloads all comparisons of request rates, with labels that are clear outside their tables
+ */
+record WeakestRates(List<Workload> workloads) {
+    private static final String CAIRN = "cairn";
+    private static final String KVROCKS = "kvrocks";
+    private static final String RATIO = FigureFile.ratio(RATE, KVROCKS);
+    private static final int MAX_ROWS = 5;
+
+    String section() {
+        List<Workload> measured = workloads.stream()
+                .filter(workload -> workload.find(CAIRN, RATIO).isPresent())
+                .toList();
+        List<Workload> lost = measured.stream()
+                .filter(workload -> ratio(workload) < 1 && !workload.isLevel(CAIRN, KVROCKS, RATE))
+                .sorted(Comparator.comparingDouble(WeakestRates::ratio))
+                .toList();
+        String count = "Kvrocks is faster in " + lost.size() + " of " + measured.size() + " workloads beyond memory.";
+        if (lost.isEmpty()) {
+            return count + "\n";
+        }
+        ResultTable table = new ResultTable("", "workload", "Cairn, per second", "Kvrocks, per second", "ratio");
+        for (Workload row : lost.subList(0, Math.min(MAX_ROWS, lost.size()))) {
+            table.row(row.label(), row.median(CAIRN, RATE), row.median(KVROCKS, RATE), row.median(CAIRN, RATIO));
+        }
+        return count + " These are Cairn's weakest:\n\n" + table.markdown();
+    }
+
+    private static double ratio(Workload workload) {
+        return workload.find(CAIRN, RATIO).map(Spread::median).orElseThrow();
+    }
+}
