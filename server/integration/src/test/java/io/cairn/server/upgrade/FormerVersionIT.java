@@ -39,6 +39,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -79,8 +80,10 @@ class FormerVersionIT {
     /** Was killed as a replica of Redis, just after the same write to {@code dialect}. A promotion would have flushed it. */
     private static final String REPLICA = "1.2.0-replica-killed";
 
-    /** Was written by {@code packaging/sample}. */
+    /** This and the next sample were written by {@code packaging/sample}. */
     private static final String RELEASE_13 = "1.3.0-group-killed";
+
+    private static final String RELEASE_14 = "1.4.0-group-killed";
 
     private static final String COMMANDS = """
             SET text value
@@ -272,20 +275,15 @@ class FormerVersionIT {
         }
     }
 
-    @Test
-    void opensTheDirectoryAndTheArchiveOfRelease13() throws IOException {
-        unpack("former/" + RELEASE_13 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_13, RELEASE_14})
+    void opensTheDirectoryAndTheArchiveOfAGroupWithSharedSettings(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
         Path data = directory.resolve("data");
         requireHealthy(data);
         try (RunningServer server = start(
-                        RELEASE_13,
-                        "--dir",
-                        data.toString(),
-                        "--group-share-settings",
-                        "yes",
-                        "--search-timeout",
-                        "0");
+                        name, "--dir", data.toString(), "--group-share-settings", "yes", "--search-timeout", "0");
                 RespClient client = new RespClient(server.port())) {
             assertEquals(expected, saved(client, data));
             assertEquals("sample:1 sample:2", search(client, "samples", "lake"));
@@ -301,13 +299,17 @@ class FormerVersionIT {
         try (RunningServer server = RunningServer.start("--dir", restored.toString());
                 RespClient client = new RespClient(server.port())) {
             assertEquals(expected, saved(client, restored));
+            if (!name.equals(RELEASE_13)) { // whose archives have no settings
+                assertEquals("OK", client.text("ACL", "DRYRUN", "reader", "GET", "text"));
+            }
         }
     }
 
     /** The node had followed port 7390. It has 3,000 long keys and 2,000 short ones, whose last SETs are not flushed. */
-    @Test
-    void usesTheKeyFilterTheHintsAndThePromotionRecordOfRelease13() throws IOException {
-        unpack("former/" + RELEASE_13 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_13, RELEASE_14})
+    void usesTheKeyFilterTheHintsAndThePromotionRecord(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("promoted");
         requireHealthy(data);
         Path copy = directory.resolve("copy");
@@ -337,6 +339,50 @@ class FormerVersionIT {
             guard.restarted("127.0.0.1", 7389);
             assertFalse(guard.isGuarded(), "an unreadable record would stand for every primary");
         }
+    }
+
+    /** The last writes have appended a byte to the first 24 long keys, and are not flushed. */
+    @Test
+    void usesTheOldRowsOfRelease14() throws IOException {
+        unpack("former/" + RELEASE_14 + ".zip", directory);
+        try (RunningServer server = RunningServer.start(
+                        "--dir", directory.resolve("promoted").toString());
+                RespClient client = new RespClient(server.port())) {
+            assertTrue(server.context().keyspace().hints().oldRows().used() > 0, "recovery has used the old rows");
+            for (int key = 1; key <= 24; key++) {
+                assertEquals("x".repeat(8000) + "!", client.text("GET", String.format(Locale.ROOT, "long:%04d", key)));
+            }
+        }
+    }
+
+    @Test
+    void keepsTheSavedRoleOfRelease14() throws IOException {
+        unpack("former/" + RELEASE_14 + ".zip", directory);
+        Path data = directory.resolve("replica");
+        requireHealthy(data);
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            String replication = client.text("INFO", "replication");
+            assertEquals("slave", Await.field(replication, "role"));
+            assertEquals("0", Await.field(replication, "master_port"));
+            awaitText("old", () -> String.valueOf(client.text("GET", "short:2")));
+        }
+    }
+
+    @Test
+    void completesTheFlushOfALargeWriteOfRelease14() throws IOException {
+        unpack("former/" + RELEASE_14 + ".zip", directory);
+        Path data = directory.resolve("spilled");
+        CheckReport report = new DirectoryCheck(data).run();
+        assertTrue(
+                report.notes().get(0).contains("interrupted a flush"),
+                report.notes().toString());
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals(1000L, client.succeed("SCARD", "large"));
+            assertEquals(1000, client.list("SMEMBERS", "large").size());
+        }
+        requireHealthy(data);
     }
 
     /** Queries each kind of field in the indexes of {@link #GROUP}. */
