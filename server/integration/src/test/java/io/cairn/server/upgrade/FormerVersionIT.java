@@ -373,10 +373,8 @@ class FormerVersionIT {
     void completesTheFlushOfALargeWriteOfRelease14() throws IOException {
         unpack("former/" + RELEASE_14 + ".zip", directory);
         Path data = directory.resolve("spilled");
-        CheckReport report = new DirectoryCheck(data).run();
-        assertTrue(
-                report.notes().get(0).contains("interrupted a flush"),
-                report.notes().toString());
+        String notes = new DirectoryCheck(data).run().notes().toString();
+        assertTrue(notes.contains("interrupted a flush"), notes);
         try (RunningServer server = RunningServer.start("--dir", data.toString());
                 RespClient client = new RespClient(server.port())) {
             assertEquals(1000L, client.succeed("SCARD", "large"));
