@@ -52,7 +52,7 @@ record ReportContent(ReportData data) {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put("setup", setup());
         sections.put("summary", summary());
-        sections.put("weakest", new WeakestRates(ratesBesideKvrocks()).section());
+        sections.put("weakest", weakest());
         sections.put("throughput", throughput());
         sections.put("latency", latency());
         sections.put("small keys", besideKvrocks("command", smallKeys()));
@@ -130,15 +130,20 @@ record ReportContent(ReportData data) {
                 .toList();
     }
 
-    private List<Workload> ratesBesideKvrocks() {
+    private String weakest() {
         List<Workload> all = new ArrayList<>();
         SustainedContent sustained = new SustainedContent(data);
-        SustainedContent.KINDS.forEach(kind -> all.add(sustained.mix(kind + ", ten times the memory", kind)));
+        sustained.measuredKinds().forEach(kind -> all.add(sustained.mix(kind + ", ten times the memory", kind)));
         smallKeys().forEach(row -> all.add(row.qualified("small values")));
         kinds("", ZIPF).forEach(row -> all.add(row.qualified("Zipf distribution")));
         kinds("", UNIFORM).forEach(row -> all.add(row.qualified("uniform distribution")));
         kinds("slow-", UNIFORM).forEach(row -> all.add(row.qualified("slow disk")));
-        return all;
+        String caveat = "\nSome of these workloads were measured with release 1.3.0, as listed below.\n";
+        return new WeakestRates(all).section() + (hasFormerMethod() ? caveat : "");
+    }
+
+    private boolean hasFormerMethod() {
+        return data.steps().values().stream().anyMatch(StepResult::hasFormerMethod);
     }
 
     private static String label(String kind) {
@@ -165,7 +170,7 @@ record ReportContent(ReportData data) {
                 text.append("The step `" + name + "` failed (" + step.failure() + ").\n");
             }
         });
-        if (data.steps().values().stream().anyMatch(StepResult::hasFormerMethod)) {
+        if (hasFormerMethod()) {
             text.append(FORMER_METHOD);
         }
         return text.toString();
@@ -174,9 +179,10 @@ record ReportContent(ReportData data) {
     private String summary() {
         ResultTable table = table("data", "measurement", "Cairn", "peer");
         SustainedContent sustained = new SustainedContent(data);
-        for (String kind : sustained.isMeasured() ? SustainedContent.KINDS : List.<String>of()) {
+        for (String kind : sustained.measuredKinds()) {
             String dataset = "5.4 GB of " + kind + " in 512 MiB";
             summarize(table, dataset, sustained.mix("reads and updates per second", kind), CAIRN, KVROCKS, RATE);
+            summarize(table, "", sustained.fixedRate("p50 in ms", kind), CAIRN, KVROCKS, P50);
             summarize(table, "", sustained.fixedRate("p99 in ms", kind), CAIRN, KVROCKS, P99);
             summarize(table, "", sustained.mix(AMPLIFICATION, kind), CAIRN, KVROCKS, AMPLIFICATION);
             summarize(
@@ -236,14 +242,13 @@ record ReportContent(ReportData data) {
                 .markdown();
     }
 
+    /** Level results show their ranges, because their medians can be far apart. */
     private static void summarize(
             ResultTable table, String dataset, Workload row, String own, String peer, String quantity) {
         String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis: ";
-        table.row(
-                dataset,
-                row.label(),
-                row.median(own, quantity),
-                product + row.median(peer, quantity) + row.level(own, peer, quantity));
+        Function<String, String> cell =
+                server -> row.isLevel(own, peer, quantity) ? row.range(server, quantity) : row.median(server, quantity);
+        table.row(dataset, row.label(), cell.apply(own), product + cell.apply(peer) + row.level(own, peer, quantity));
     }
 
     private String throughput() {

@@ -15,8 +15,8 @@ import java.util.stream.IntStream;
  */
 record SustainedContent(ReportData data) {
     static final String CHART_FILE = "docs/reference/sustained.svg";
-    static final List<String> KINDS = List.of("sessions", "hashes");
 
+    private static final List<String> KINDS = List.of("sessions", "hashes");
     private static final String CAIRN = "cairn";
     private static final String KVROCKS = "kvrocks";
     private static final int MINUTES = 10;
@@ -27,6 +27,11 @@ record SustainedContent(ReportData data) {
         return KINDS.stream()
                 .map(kind -> data.steps().get("sustained-" + kind))
                 .allMatch(step -> step != null && step.failure() == null);
+    }
+
+    /** Returns the kinds of data whose results are published, which are all or none. */
+    List<String> measuredKinds() {
+        return isMeasured() ? KINDS : List.of();
     }
 
     Workload mix(String label, String kind) {
@@ -59,13 +64,8 @@ record SustainedContent(ReportData data) {
             row(table, "", mix("CPU time per request, µs", kind), FigureFile.CPU);
             row(table, "", mix(FigureFile.AMPLIFICATION, kind), FigureFile.AMPLIFICATION);
             row(table, "", mix("peak size of the data files, GB", kind), FigureFile.FILES);
+            row(table, "", fixedRate("p50 in ms", kind), FigureFile.P50);
             row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
-            Workload answered = fixedRate("", kind);
-            table.row(
-                    "",
-                    "replies per second at that rate",
-                    answered.range(CAIRN, FigureFile.RATE),
-                    answered.range(KVROCKS, FigureFile.RATE));
         }
         return IMAGE + "(sustained.svg)\n\n" + table.markdown();
     }

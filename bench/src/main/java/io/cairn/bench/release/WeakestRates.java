@@ -27,11 +27,16 @@ record WeakestRates(List<Workload> workloads) {
         List<Workload> measured = workloads.stream()
                 .filter(workload -> workload.find(CAIRN, RATIO).isPresent())
                 .toList();
-        List<Workload> lost = measured.stream()
-                .filter(workload -> ratio(workload) < 1 && !workload.isLevel(CAIRN, KVROCKS, RATE))
+        List<Workload> decided = measured.stream()
+                .filter(workload -> !workload.isLevel(CAIRN, KVROCKS, RATE))
+                .toList();
+        List<Workload> lost = decided.stream()
+                .filter(workload -> ratio(workload) < 1)
                 .sorted(Comparator.comparingDouble(WeakestRates::ratio))
                 .toList();
-        String count = "Kvrocks is faster in " + lost.size() + " of " + measured.size() + " workloads beyond memory.";
+        String count = "Of " + measured.size() + " workloads beyond memory, Cairn is faster in "
+                + (decided.size() - lost.size()) + ", Kvrocks in " + lost.size() + ", and they are level in "
+                + (measured.size() - decided.size()) + ".";
         if (lost.isEmpty()) {
             return count + "\n";
         }

@@ -130,6 +130,17 @@ class ReportPagesTest {
         assertTrue(sections.get("sustained").contains("| 200 (100 to 300), rate not sustained | 300 (200 to 400) |"));
     }
 
+    @Test
+    void theSummaryShowsTheRangesOfLevelResults() {
+        Map<String, Spread> figures = Map.of(
+                "text / fixed rate / cairn / p99 ms",
+                Spread.of(100, 600, 700),
+                "text / fixed rate / kvrocks / p99 ms",
+                Spread.of(110, 120, 900));
+        String summary = new ReportContent(sustained(null, figures)).sections().get("summary");
+        assertTrue(summary.contains("| 600 (100 to 700) | Kvrocks: 120 (110 to 900), level |"), summary);
+    }
+
     private static boolean isLevel(String quantity, Spread own, Spread peer, Spread ratios) {
         Map<String, Spread> figures =
                 new HashMap<>(Map.of("mix / cairn / " + quantity, own, "mix / peer / " + quantity, peer));

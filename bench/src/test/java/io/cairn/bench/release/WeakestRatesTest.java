@@ -22,7 +22,7 @@ class WeakestRatesTest {
             workloads.add(workload("lost " + rate, rate));
         }
         assertEquals("""
-                Kvrocks is faster in 6 of 8 workloads beyond memory. These are Cairn's weakest:
+                Of 8 workloads beyond memory, Cairn is faster in 1, Kvrocks in 6, and they are level in 1. These are Cairn's weakest:
 
                 | workload | Cairn, per second | Kvrocks, per second | ratio |
                 |---|---|---|---|
@@ -37,7 +37,7 @@ class WeakestRatesTest {
     @Test
     void hasNoTableWithoutALoss() {
         assertEquals(
-                "Kvrocks is faster in 0 of 2 workloads beyond memory.\n",
+                "Of 2 workloads beyond memory, Cairn is faster in 1, Kvrocks in 0, and they are level in 1.\n",
                 new WeakestRates(List.of(WON, LEVEL, UNMEASURED)).section());
     }
 
