@@ -41,12 +41,6 @@ record ReportContent(ReportData data) {
     private static final List<String> KINDS =
             List.of("sessions", "hashes", "large-hashes", "lists", "sets", "sorted-sets", "streams", "json");
 
-    private static final String FORMER_METHOD = """
-
-            **The ratios of release 1.3.0 to Kvrocks flatter Cairn.** Kvrocks had two workers on the local disk, although its default is eight; with sixteen,
-            its cold reads were 1.2 to 1.4 times as fast. On the slow disk it had 64. Its warm-up lasted 5 seconds and Cairn's 12, and rounds lasted at most four seconds.
-            """;
-
     /** Returns the generated sections as Markdown, by the names in their markers. */
     Map<String, String> sections() {
         Map<String, String> sections = new LinkedHashMap<>();
@@ -138,12 +132,7 @@ record ReportContent(ReportData data) {
         kinds("", ZIPF).forEach(row -> all.add(row.qualified("Zipf distribution")));
         kinds("", UNIFORM).forEach(row -> all.add(row.qualified("uniform distribution")));
         kinds("slow-", UNIFORM).forEach(row -> all.add(row.qualified("slow disk")));
-        String caveat = "\nSome of these workloads were measured with release 1.3.0, as listed below.\n";
-        return new WeakestRates(all).section() + (hasFormerMethod() ? caveat : "");
-    }
-
-    private boolean hasFormerMethod() {
-        return data.steps().values().stream().anyMatch(StepResult::hasFormerMethod);
+        return new WeakestRates(all).section();
     }
 
     private static String label(String kind) {
@@ -170,9 +159,6 @@ record ReportContent(ReportData data) {
                 text.append("The step `" + name + "` failed (" + step.failure() + ").\n");
             }
         });
-        if (hasFormerMethod()) {
-            text.append(FORMER_METHOD);
-        }
         return text.toString();
     }
 
@@ -361,12 +347,6 @@ record ReportContent(ReportData data) {
     }
 
     private String backlogs() {
-        List<String> kinds = Stream.of("hashes", "sorted-sets", "streams", "counters", "renewed-sessions")
-                .filter(kind -> data.steps().containsKey("backlog-" + kind))
-                .toList();
-        if (kinds.isEmpty()) {
-            return "The published results do not include these two measurements.\n";
-        }
         ResultTable rates = table(
                 "long backlog",
                 "Cairn, per second",
@@ -377,7 +357,7 @@ record ReportContent(ReportData data) {
                 "CPU time, µs");
         ResultTable restarts =
                 table("lagging restart", "unapplied MB", "seconds to the first reply", "ratio to an idle restart");
-        for (String kind : kinds) {
+        for (String kind : List.of("hashes", "sorted-sets", "streams", "counters", "renewed-sessions")) {
             Workload backlog = data.workload(label(kind), "backlog-" + kind, "long backlog");
             rates.row(medians(backlog, List.of(CAIRN, KVROCKS), RATE, FigureFile.RATIO_TO_PRIMARY, CPU));
             Workload restart = data.workload(label(kind), "backlog-" + kind, "lagging restart");

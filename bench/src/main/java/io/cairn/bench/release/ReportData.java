@@ -60,7 +60,7 @@ record ReportData(Map<String, StepResult> steps) {
             if (own == null || theirs == null || !overlap(own, theirs)) {
                 return false;
             }
-            // Older results lack the ratios. A peer that won every round also has the better median and extremes.
+            // Not every quantity has ratios. A peer that won every round also has the better median and extremes.
             Spread ratios = find(server, FigureFile.ratio(quantity, peer))
                     .orElseGet(() -> Spread.of(
                             own.min() / theirs.min(), own.median() / theirs.median(), own.max() / theirs.max()));

@@ -31,9 +31,4 @@ record StepResult(
     boolean completes(Step step, Setup current) {
         return failure == null && command.equals(step.command()) && setup.equals(current);
     }
-
-    /** Returns whether this is a comparison by the method of release 1.3.0, the last with unequal warm-ups. */
-    boolean hasFormerMethod() {
-        return command.contains("--peer-warmup");
-    }
 }

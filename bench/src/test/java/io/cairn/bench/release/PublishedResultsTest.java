@@ -8,6 +8,7 @@ import io.cairn.bench.process.Scratch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.BeforeEach;
@@ -43,28 +44,9 @@ class PublishedResultsTest {
 
     /** The labels state the sizes of the steps, so they would be wrong for the results of a trial. */
     @Test
-    void resultsWereMeasuredWithTheOptionsOfTheirSteps() {
-        Map<String, String> commands = Step.ALL.stream().collect(Collectors.toMap(Step::name, Step::command));
-        data.steps().forEach((name, result) -> {
-            String current = commands.get(name);
-            boolean isFormer = result.setup().describe().contains("Cairn 1.3.0,")
-                    && !result.command().contains("--seconds 10")
-                    && !name.matches("(backlog|sustained)-.*");
-            assertEquals(isFormer ? withFormerDurations(name, current) : current, result.command(), name);
-        });
-    }
-
-    /** Returns the command of a step as it was in release 1.3.0. */
-    private static String withFormerDurations(String step, String command) {
-        int seconds = switch (step) {
-            case "memory" -> 3;
-            case "sessions", "slow-sessions", "index-costs" -> 4;
-            default -> 2;
-        };
-        return command.replace("--seconds 10", "--seconds " + seconds)
-                .replace("--parts files,", "--parts ")
-                .replace("--requests 6000000", "--requests 300000")
-                .replace("--warmup 1 ", "--warmup 3 --peer-warmup 1 ")
-                .replace("--warmup 40", "--warmup 12 --peer-warmup 5");
+    void everyStepWasMeasuredWithItsOptions() {
+        Map<String, String> measured = new HashMap<>();
+        data.steps().forEach((name, result) -> measured.put(name, result.command()));
+        assertEquals(Step.ALL.stream().collect(Collectors.toMap(Step::name, Step::command)), measured);
     }
 }
