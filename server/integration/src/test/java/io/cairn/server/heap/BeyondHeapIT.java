@@ -41,9 +41,9 @@ import org.slf4j.LoggerFactory;
  * {@code LIST short LPOP big {90%} [REPLY, FRESH]}, the expression is found, and {@code -Plongtests} runs all.
  *
  * <p>The properties {@code cairn.forms.heap} and {@code cairn.forms.elements} set the heap in MB and the size of the
- * collections. With {@code -Dcairn.forms.reference=cairn}, Cairn is the reference, and thus the replica's primary, for all
- * forms. {@code -Dcairn.forms.data=DIRECTORY} keeps the datasets for later runs, and must be on the file system of the
- * temporary directory.
+ * collections. With {@code -Dcairn.forms.reference=cairn}, Cairn is the reference, and thus the replica's primary, for
+ * all forms. {@code -Dcairn.forms.data=DIRECTORY} keeps the datasets for later runs, and must be on the file system of
+ * the temporary directory.
  */
 final class BeyondHeapIT {
     private static final Logger LOG = LoggerFactory.getLogger(BeyondHeapIT.class);
