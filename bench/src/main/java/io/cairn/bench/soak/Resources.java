@@ -5,6 +5,9 @@ import static io.cairn.bench.report.Text.text;
 import io.cairn.bench.process.Scratch;
 import io.cairn.bench.process.Usage;
 import io.cairn.bench.report.ResultTable;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.storage.ArchiveFile;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -67,7 +71,47 @@ final class Resources {
 
     /** Samples a directory and returns the values as text. The hard links of checkpoints take no additional space. */
     String sampleDirectory(String owner, Path directory) throws IOException {
+        return sampleFiles(owner, Scratch.sizes(directory));
+    }
+
+    /**
+     * Samples an archive and returns the values as text. The files that the previous base backup lists and the latest
+     * does not are shown, but not judged. They are never more than one base backup, but their size depends on which
+     * compactions ran between the two, and would hide a leak or look like one.
+     */
+    String sampleArchive(Path directory) throws IOException {
         Map<Path, Long> files = Scratch.sizes(directory);
+        long replacedBytes = 0;
+        for (String name : replacedFiles(directory)) {
+            Long bytes = files.remove(directory.resolve(name));
+            replacedBytes += bytes == null ? 0 : bytes;
+        }
+        return sampleFiles("archive", files) + text("  replaced MiB %,d", replacedBytes >> 20);
+    }
+
+    private static Set<String> replacedFiles(Path directory) throws IOException {
+        Set<String> names = new HashSet<>();
+        if (Files.exists(directory.resolve(Archive.MARK))) {
+            List<ArchiveFile> bases = Archive.open(directory.toString()).manifests();
+            if (bases.size() >= 2) {
+                try {
+                    names.addAll(dataFiles(bases.get(bases.size() - 2)));
+                    names.removeAll(dataFiles(bases.get(bases.size() - 1)));
+                } catch (NoSuchFileException e) {
+                    names.clear(); // The server has just pruned that backup, so this sample counts every file.
+                }
+            }
+        }
+        return names;
+    }
+
+    private static Set<String> dataFiles(ArchiveFile manifest) throws IOException {
+        return Manifest.read(manifest).files().stream()
+                .map(file -> Archive.rowsName(file.sum()))
+                .collect(Collectors.toSet());
+    }
+
+    private String sampleFiles(String owner, Map<Path, Long> files) throws IOException {
         Map<Object, Long> inodes = new HashMap<>();
         for (Map.Entry<Path, Long> file : files.entrySet()) {
             try {

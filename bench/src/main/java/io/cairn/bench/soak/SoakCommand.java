@@ -219,7 +219,7 @@ public final class SoakCommand extends Benchmark {
         }
         print(
                 "archive%s; %,d requests, longest gap %,d ms",
-                resources.sampleDirectory("archive", archive()),
+                resources.sampleArchive(archive()),
                 client.replies.get(),
                 TimeUnit.NANOSECONDS.toMillis(client.longestGapNanos.getAndSet(0)));
     }

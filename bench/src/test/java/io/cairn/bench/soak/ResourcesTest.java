@@ -3,7 +3,11 @@ package io.cairn.bench.soak;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.bench.soak.Resources.Kind;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Manifest;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -43,6 +47,28 @@ class ResourcesTest {
         assertEquals("  files 2  disk MiB 1", new Resources().sampleDirectory("a", directory));
     }
 
+    @Test
+    void judgesAnArchiveWithoutTheFilesThatItsLatestBaseBackupReplaced(@TempDir Path archive) throws IOException {
+        assertEquals("  files 0  disk MiB 0  replaced MiB 0", new Resources().sampleArchive(archive));
+        addBaseBackup(archive, 1_000, 1, 2);
+        assertEquals("  files 4  disk MiB 3  replaced MiB 0", new Resources().sampleArchive(archive));
+        addBaseBackup(archive, 2_000, 1, 4);
+        assertEquals("  files 5  disk MiB 5  replaced MiB 2", new Resources().sampleArchive(archive));
+    }
+
+    @Test
+    void judgesTheFilesOfAnArchiveThatPruningShouldHaveDeleted(@TempDir Path archive) throws IOException {
+        addBaseBackup(archive, 1_000, 8);
+        addBaseBackup(archive, 2_000, 2);
+        addBaseBackup(archive, 3_000, 1);
+        assertEquals("  files 6  disk MiB 9  replaced MiB 2", new Resources().sampleArchive(archive));
+        Files.delete(Archive.open(archive.toString()).manifests().stream()
+                .map(manifest -> archive.resolve(Archive.BASES).resolve(manifest.name()))
+                .findFirst()
+                .orElseThrow());
+        assertEquals("  files 5  disk MiB 9  replaced MiB 2", new Resources().sampleArchive(archive));
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"/data/%d.sst", "/data/search/e2050e/_%d_Lucene912_0.doc"})
     void countsTheDescriptorOfADataFileOnlyIfItIsADuplicateOrTheFileIsDeleted(String file, @TempDir Path process)
@@ -55,6 +81,27 @@ class ResourcesTest {
             Files.createSymbolicLink(links.resolve(Integer.toString(i)), Path.of(targets.get(i)));
         }
         assertEquals(3, Resources.descriptors(process));
+    }
+
+    /** Adds a base backup with files of the given sizes. A size identifies its file. */
+    private static void addBaseBackup(Path archive, long takenMillis, int... megabytes) throws IOException {
+        Archive.make(archive.toString());
+        List<Manifest.RowFile> files = new ArrayList<>();
+        for (int size : megabytes) {
+            String sum = Integer.toHexString(size).repeat(64);
+            write(archive.resolve(Archive.rowsName(sum)), new byte[size << 20]);
+            files.add(new Manifest.RowFile(size + ".sst", sum, size << 20));
+        }
+        Manifest.Lineage lineage = new Manifest.Lineage("", null, "", takenMillis);
+        WalIdentity identity = WalIdentity.of("a".repeat(40));
+        Manifest base =
+                new Manifest(Manifest.VERSION, takenMillis, 0, lineage, identity, 0, -1, 16, false, "1", 0, files);
+        write(archive.resolve(Archive.manifestName(base)), base.text().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static void write(Path file, byte[] contents) throws IOException {
+        Files.createDirectories(file.getParent());
+        Files.write(file, contents);
     }
 
     private static List<String> failures(Kind kind, long... values) {
