@@ -26,7 +26,7 @@ jobs:
     container:
       image: debian:12
       options: --init --privileged # PartitionIT creates network namespaces.
-    timeout-minutes: 360 # The limit of hosted runners. The full tier takes over three hours.
+    timeout-minutes: 360 # The limit of hosted runners. The full tier takes two hours or more.
     steps:
       # Without git the checkout has no commit, from which the packages take their version.
       - name: Install git
