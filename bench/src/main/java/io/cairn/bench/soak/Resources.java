@@ -77,7 +77,8 @@ final class Resources {
     /**
      * Samples an archive and returns the values as text. The files that the previous base backup lists and the latest
      * does not are shown, but not judged. They are never more than one base backup, but their size depends on which
-     * compactions ran between the two, and would hide a leak or look like one.
+     * compactions ran between the two, and would hide a leak or look like one. The files of a backup in progress are
+     * judged, because no manifest distinguishes them from leaked ones.
      */
     String sampleArchive(Path directory) throws IOException {
         Map<Path, Long> files = Scratch.sizes(directory);
@@ -86,7 +87,7 @@ final class Resources {
             Long bytes = files.remove(directory.resolve(name));
             replacedBytes += bytes == null ? 0 : bytes;
         }
-        return sampleFiles("archive", files) + text("  replaced MiB %,d", replacedBytes >> 20);
+        return sampleFiles("archive without replaced files", files) + text("  replaced MiB %,d", replacedBytes >> 20);
     }
 
     private static Set<String> replacedFiles(Path directory) throws IOException {
