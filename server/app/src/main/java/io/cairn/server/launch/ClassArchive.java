@@ -4,6 +4,7 @@ import io.cairn.platform.files.LocalFiles;
 import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,18 +14,20 @@ import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The server's class data sharing (CDS) archive, which halves the CPU time of a start.
  *
- * <p>A short training run creates it once per jar and Java version. An empty file records a failed attempt. An attempt
- * that was killed is repeated only once, because it may have caused the kill. The server
- * starts without an archive if another launcher is creating it, the directory is read-only, or memory is short. The JVM
- * silently ignores an unusable archive.
+ * <p>A short training run creates it once per jar and JVM. An empty file records a failed attempt. An attempt that was
+ * killed is repeated only once, because it may have caused the kill. The server starts without an archive if another
+ * launcher is creating one, the directory is read-only, or memory is short.
  *
- * <p>From Java 25 on, the archived classes are also linked, but only if no option opens modules. The archive's method
- * profiles are disabled, because code that is compiled from them is slower in the long run.
+ * <p>The file's name identifies the jar and the JVM, because Java 25 accepts the archive of another jar and then runs
+ * its classes (JDK-8377932). Creating an archive deletes the obsolete ones.
+ *
+ * <p>From Java 25 on, the archived classes are also linked, but only if no option opens modules.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -34,21 +37,44 @@ final class ClassArchive {
 
     private static final long TRAINING_SECONDS = 60;
     private static final String RETRY = ".retry.";
+    private static final String PREFIX = "classes-java";
+    private static final String LOCK = "classes-lock";
+
+    /**
+     * The archive may outlive a change of the CPU, against which the JVM does not check archived machine code
+     * (JDK-8388703). Versions before Java 25 reject these options.
+     */
+    private static final List<String> WITHOUT_MACHINE_CODE =
+            List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching");
 
     private final Path jar;
     private final Path javaCommand = Path.of(System.getProperty("java.home"), "bin", "java");
     private final int java;
-    private final boolean isInstalled;
     private final Path directory;
+    private final String jarId;
     private final Path file;
 
     /** The archive is in the cache directory that systemd provides, or else next to the jar. */
-    ClassArchive(Path jar, int java, @Nullable String cacheDirectory) {
+    ClassArchive(Path jar, int java, @Nullable String cacheDirectory) throws IOException {
         this.jar = jar;
         this.java = java;
-        isInstalled = cacheDirectory != null;
+        boolean isInstalled = cacheDirectory != null;
         directory = cacheDirectory == null ? jar.resolveSibling("") : Path.of(cacheDirectory);
-        file = directory.resolve("classes-java" + java + (isLinked() ? ".aot" : ".jsa"));
+        jarId = "-" + id(attributes(jar, isInstalled)) + "-";
+        String jvmId = id(System.getProperty("java.vm.version") + " " + attributes(javaCommand, isInstalled));
+        file = directory.resolve(PREFIX + java + jarId + jvmId + (isLinked() ? ".aot" : ".jsa"));
+    }
+
+    /** The ctime reveals every replacement, but is used only under systemd, because it differs in a copy of an image. */
+    private static String attributes(Path path, boolean withCtime) throws IOException {
+        long ctime = withCtime ? ((FileTime) Files.getAttribute(path, "unix:ctime")).toMillis() : 0;
+        return Files.size(path) + " " + Files.getLastModifiedTime(path).toMillis() + " " + ctime;
+    }
+
+    private static String id(String text) {
+        CRC32 checksum = new CRC32();
+        checksum.update(text.getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(checksum.getValue());
     }
 
     private boolean isLinked() {
@@ -61,29 +87,29 @@ final class ClassArchive {
      * @param training the options for the training run
      */
     List<String> options(List<String> training, long memoryBytes) throws IOException, InterruptedException {
-        boolean hasWork = isStale()
+        boolean hasWork = isMissing()
                 || (Files.size(file) == 0
                         && Files.isWritable(directory)
                         && !leftovers().isEmpty());
         if (hasWork && memoryBytes >= MIN_MEMORY_BYTES && Files.isWritable(directory)) {
             try (FileChannel lock =
-                    FileChannel.open(Path.of(file + ".lock"), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+                    FileChannel.open(directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
                 if (lock.tryLock() != null) {
                     update(training);
                 }
             }
         }
-        if (isStale() || Files.size(file) == 0) {
+        if (isMissing() || Files.size(file) == 0) {
             return List.of();
         }
-        List<String> options = new ArrayList<>(
-                isLinked()
-                        ? List.of(
-                                "-XX:+UnlockDiagnosticVMOptions",
-                                "-XX:-AOTReplayTraining",
-                                "-XX:AOTCache=" + file,
-                                "-XX:AOTMode=auto")
-                        : List.of("-XX:SharedArchiveFile=" + file, "-Xshare:auto"));
+        List<String> options = new ArrayList<>();
+        if (isLinked()) {
+            options.addAll(WITHOUT_MACHINE_CODE);
+            // Code that is compiled from the archive's method profiles is slower in the long run.
+            options.addAll(List.of("-XX:-AOTReplayTraining", "-XX:AOTCache=" + file, "-XX:AOTMode=auto"));
+        } else {
+            options.addAll(List.of("-XX:SharedArchiveFile=" + file, "-Xshare:auto"));
+        }
         options.add("-Xlog:cds*=off:stdout");
         if (java >= 24) {
             options.add("-Xlog:aot*=off:stdout");
@@ -91,29 +117,33 @@ final class ClassArchive {
         return options;
     }
 
-    private boolean isStale() throws IOException {
-        if (!Files.isRegularFile(file)) {
-            return true;
-        }
-        FileTime created = Files.getLastModifiedTime(file);
-        // Files from a package have a modification time before their installation, so compare the ctime too.
-        return Files.getLastModifiedTime(jar).compareTo(created) > 0
-                || (isInstalled && (isChangedAfter(jar, created) || isChangedAfter(javaCommand, created)));
-    }
-
-    private static boolean isChangedAfter(Path path, FileTime time) throws IOException {
-        return ((FileTime) Files.getAttribute(path, "unix:ctime")).compareTo(time) > 0;
+    private boolean isMissing() {
+        return !Files.isRegularFile(file);
     }
 
     /** The work directories of other attempts, which were killed unless another launcher holds the lock. */
     private List<Path> leftovers() throws IOException {
+        return list(file.getFileName() + ".*[0-9]");
+    }
+
+    private List<Path> list(String glob) throws IOException {
         List<Path> found = new ArrayList<>();
-        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, file.getFileName() + ".*[0-9]")) {
+        try (DirectoryStream<Path> paths = Files.newDirectoryStream(directory, glob)) {
             for (Path path : paths) {
                 found.add(path);
             }
         }
         return found;
+    }
+
+    /** Deletes all archives and work directories, except those of this jar for other major versions of Java. */
+    private void deleteObsolete() throws IOException {
+        for (Path path : list(PREFIX + "*")) {
+            String name = String.valueOf(path.getFileName());
+            if (!name.contains(jarId) || name.startsWith(PREFIX + java + jarId)) {
+                LocalFiles.deleteRecursively(path); // A running server keeps its mapping of the file.
+            }
+        }
     }
 
     private void update(List<String> training) throws IOException, InterruptedException {
@@ -122,13 +152,13 @@ final class ClassArchive {
             needsRetry |= !String.valueOf(work.getFileName()).contains(RETRY);
             LocalFiles.deleteRecursively(work);
         }
-        if (isStale() || needsRetry) {
+        if (isMissing() || needsRetry) {
             create(training, needsRetry ? RETRY : ".");
         }
     }
 
     private void create(List<String> options, String infix) throws IOException, InterruptedException {
-        Files.deleteIfExists(file); // a running server may have it mapped
+        deleteObsolete();
         Files.createFile(file);
         Path work = Files.createTempDirectory(directory, file.getFileName() + infix);
         try {
@@ -148,6 +178,9 @@ final class ClassArchive {
         List<String> command = new ArrayList<>(List.of(javaCommand.toString()));
         command.addAll(options);
         command.add("-XX:+UseParallelGC"); // as in the server, because archived objects work with only one collector
+        if (isLinked()) {
+            command.addAll(WITHOUT_MACHINE_CODE);
+        }
         command.add((isLinked() ? "-XX:AOTCacheOutput=" : "-XX:ArchiveClassesAtExit=") + output);
         command.addAll(List.of("-cp", jar.toString(), "io.cairn.server.CdsTrainingRun", data.toString()));
         Process process = new ProcessBuilder(command)

@@ -13,7 +13,6 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -206,22 +205,6 @@ class LaunchToolTest {
                 scriptWith("JAVA_TOOL_OPTIONS", "-XX:+UseG1GC", "-XX:-UseG1GC -XX:+UseZGC", "server"), "-XX:+UseZGC");
     }
 
-    /** The JVM rejects the option, so each training run fails at once. */
-    @Test
-    void anInterruptedTrainingRunIsCleanedUpAndRepeatedOnce() throws Exception {
-        Path jar = write("cairn.jar", "");
-        Path archive = write("classes-java17.jsa", "");
-        FileTime marked = FileTime.fromMillis(4_102_444_800_000L);
-        for (String work : List.of("classes-java17.jsa.retry.1", "classes-java17.jsa.1")) {
-            Files.setLastModifiedTime(archive, marked);
-            write(work + "/data/file", "");
-            new ClassArchive(jar, 17, null).options(List.of("-XX:+NoSuchOption"), 1024 * MIB);
-            assertFalse(Files.exists(dir.resolve(work)));
-            assertEquals(
-                    work.contains("retry"), Files.getLastModifiedTime(archive).equals(marked), work);
-        }
-    }
-
     @Test
     void readsTheLowestLimitOfTheCgroupAndItsAncestors() throws IOException {
         write("proc/meminfo", "MemTotal:        8388608 kB\nMemFree: 1 kB\n");
@@ -251,18 +234,6 @@ class LaunchToolTest {
         write("proc/3/cmdline", "java\0-Dcairn.budget.mb=6000\0-jar\0");
         assertEquals(1000 * MIB, Budget.share(machine, dir.toFile(), false));
         assertEquals(3072 * MIB, Budget.share(CONTAINER, dir.toFile(), true));
-    }
-
-    /** The training run takes more memory than a small server has. Here it fails, because the jar is empty. */
-    @Test
-    void triesToCreateTheClassArchiveOnlyWithEnoughMemory() throws Exception {
-        ClassArchive archive = new ClassArchive(write("cairn-server.jar", ""), 17, null);
-        assertEquals(List.of(), archive.options(List.of("-XX:+NoSuchFlag"), 256 * MIB));
-        assertFalse(Files.exists(dir.resolve("classes-java17.jsa")));
-        assertEquals(List.of(), archive.options(List.of("-XX:+NoSuchFlag"), 512 * MIB));
-        assertEquals(0, Files.size(dir.resolve("classes-java17.jsa")));
-        String option = "-XX:SharedArchiveFile=" + write("classes-java17.jsa", "classes");
-        assertTrue(archive.options(List.of(), 256 * MIB).contains(option));
     }
 
     @ParameterizedTest

@@ -1,0 +1,120 @@
+package io.cairn.server.launch;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ClassArchiveTest {
+    private static final long ENOUGH_BYTES = 512 << 20;
+    private static final long TOO_FEW_BYTES = 256 << 20;
+
+    /** The JVM rejects this option, so each training run fails at once and leaves an empty archive. */
+    private static final List<String> FAILING = List.of("-XX:+NoSuchOption");
+
+    @TempDir
+    Path dir;
+
+    private Path jar;
+
+    @BeforeEach
+    void install() throws IOException {
+        install("first", 2000);
+    }
+
+    /** A packaged jar has the time of its commit, which is before that of any archive. */
+    private void install(String content, long modifiedMillis) throws IOException {
+        jar = Files.writeString(dir.resolve("cairn-server.jar"), content);
+        Files.setLastModifiedTime(jar, FileTime.fromMillis(modifiedMillis));
+    }
+
+    private List<String> options(int java, long memoryBytes) throws Exception {
+        return new ClassArchive(jar, java, null).options(FAILING, memoryBytes);
+    }
+
+    private List<Path> archives() throws IOException {
+        try (Stream<Path> files = Files.list(dir)) {
+            return files.filter(file -> file.toString().matches(".*\\.(jsa|aot)"))
+                    .sorted()
+                    .toList();
+        }
+    }
+
+    /** Returns the only archive, with content as after a successful training run. */
+    private Path trained(int java) throws Exception {
+        assertEquals(List.of(), options(java, ENOUGH_BYTES));
+        assertEquals(1, archives().size(), archives().toString());
+        return Files.writeString(archives().get(0), "classes");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"other, 3000", "other, 1000", "longer, 2000"})
+    void theArchiveOfAnotherJarIsReplaced(String content, long modifiedMillis) throws Exception {
+        Path previous = trained(25);
+        assertTrue(options(25, ENOUGH_BYTES).contains("-XX:AOTCache=" + previous));
+
+        install(content, modifiedMillis);
+
+        assertEquals(List.of(), options(25, TOO_FEW_BYTES));
+        Path current = trained(25);
+        assertTrue(options(25, ENOUGH_BYTES).contains("-XX:AOTCache=" + current));
+    }
+
+    @Test
+    void onlyTheArchivesOfThisJarForOtherJavaVersionsAreKept() throws Exception {
+        Files.writeString(dir.resolve("classes-java21.jsa"), "of release 1.4");
+        Path otherJava = trained(17);
+        Path otherUpdate = Files.createFile(dir.resolve(
+                otherJava.getFileName().toString().replaceFirst("java17(.*)-\\w+\\.jsa", "java25$1-0.aot")));
+
+        options(25, ENOUGH_BYTES);
+
+        assertEquals(2, archives().size());
+        assertTrue(Files.exists(otherJava));
+        assertFalse(Files.exists(otherUpdate));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"17, false", "21, false", "25, true"})
+    void machineCodeIsNotLoadedFromTheArchive(int java, boolean hasOption) throws Exception {
+        trained(java);
+        assertEquals(hasOption, options(java, ENOUGH_BYTES).contains("-XX:-AOTAdapterCaching"));
+    }
+
+    @Test
+    void anInterruptedTrainingRunIsCleanedUpAndRepeatedOnce() throws Exception {
+        Path archive = Files.writeString(trained(17), "");
+        FileTime marked = FileTime.fromMillis(4_102_444_800_000L);
+        for (String suffix : List.of(".retry.1", ".1")) {
+            Files.setLastModifiedTime(archive, marked);
+            Path work = Path.of(archive + suffix);
+            Files.createFile(Files.createDirectories(work.resolve("data")).resolve("file"));
+            options(17, ENOUGH_BYTES);
+            assertFalse(Files.exists(work));
+            assertEquals(
+                    suffix.contains("retry"), Files.getLastModifiedTime(archive).equals(marked), suffix);
+        }
+    }
+
+    /** The training run takes more memory than a small server has. */
+    @Test
+    void triesToCreateTheArchiveOnlyWithEnoughMemory() throws Exception {
+        assertEquals(List.of(), options(17, TOO_FEW_BYTES));
+        assertEquals(List.of(), archives());
+        assertEquals(List.of(), options(17, ENOUGH_BYTES));
+        assertEquals(0, Files.size(archives().get(0)));
+        String option = "-XX:SharedArchiveFile=" + Files.writeString(archives().get(0), "classes");
+        assertTrue(options(17, TOO_FEW_BYTES).contains(option));
+    }
+}
