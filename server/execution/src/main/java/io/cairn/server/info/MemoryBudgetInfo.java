@@ -2,6 +2,8 @@ package io.cairn.server.info;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.platform.heap.HeapLimit;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.Map;
@@ -61,9 +63,17 @@ public final class MemoryBudgetInfo {
         share(fields, "network", network + Math.max(0, rest - rowTarget), network);
     }
 
-    /** The off-heap memory of the network buffers. */
+    /**
+     * The off-heap memory of the network buffers. Clients use the pooled allocator, and all other channels Netty's
+     * default one.
+     */
     public static long networkBytes() {
-        return PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+        long bytes = PooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
+        if (!ByteBufAllocator.DEFAULT.equals(PooledByteBufAllocator.DEFAULT)
+                && ByteBufAllocator.DEFAULT instanceof ByteBufAllocatorMetricProvider other) {
+            bytes += other.metric().usedDirectMemory();
+        }
+        return bytes;
     }
 
     private static void share(InfoSection.Fields fields, String name, long target, long used) {

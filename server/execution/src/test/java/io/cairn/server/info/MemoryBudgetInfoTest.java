@@ -3,6 +3,8 @@ package io.cairn.server.info;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
 import java.lang.management.ManagementFactory;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,5 +20,18 @@ class MemoryBudgetInfoTest {
         long committed =
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getCommitted();
         assertTrue(0 < used && used < committed, used + " of " + committed);
+    }
+
+    /** Replication links, the cluster bus and the monitoring port use Netty's default allocator. */
+    @Test
+    void theBuffersOfTheDefaultAllocatorCountAsNetworkMemory() {
+        long before = MemoryBudgetInfo.networkBytes();
+        ByteBuf buffer = ByteBufAllocator.DEFAULT.directBuffer(16 << 20);
+        try {
+            long added = MemoryBudgetInfo.networkBytes() - before;
+            assertTrue(added > buffer.capacity() / 2 && added < 2L * buffer.capacity(), added + " bytes");
+        } finally {
+            buffer.release();
+        }
     }
 }
