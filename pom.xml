@@ -815,6 +815,8 @@ java.util.concurrent.Executors#newScheduledThreadPool(int)
 java.util.concurrent.Executors#newWorkStealingPool()
 java.util.concurrent.Executors#newWorkStealingPool(int)
 java.util.concurrent.ForkJoinPool#commonPool()
+@defaultMessage Use Threads.stop and a flag: an interrupt closes the file channels that the thread uses, such as that of the WAL
+java.util.concurrent.ExecutorService#shutdownNow()
               </signatures>
             </configuration>
           </execution>

@@ -110,7 +110,7 @@ public final class Relays {
             client.closeFuture()
                     .awaitUninterruptibly(Math.max(0, deadlineNanos - Stopwatch.nanos()), TimeUnit.NANOSECONDS);
         }
-        resolver.shutdownNow();
+        Threads.stop(resolver);
     }
 
     /** Closes a connection that has accepted no output for as long as a login may take. Returns whether there was one. */

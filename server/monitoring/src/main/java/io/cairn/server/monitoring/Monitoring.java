@@ -184,6 +184,6 @@ public final class Monitoring implements Site, AutoCloseable {
     @Override
     public void close() {
         port.close();
-        renderThread.shutdownNow();
+        Threads.stop(renderThread);
     }
 }

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -60,7 +59,7 @@ record ClusterStatus(
         String command = own.groupEnabled() ? "GROUP" : "CLUSTER";
         InfoFields info = InfoFields.parse(first.call(command, "INFO"));
         List<ListedNode> nodes = ordered(ListedNode.all(first.call(command, "NODES"), server.host()));
-        ExecutorService threads = new ThreadPoolExecutor(
+        ThreadPoolExecutor threads = new ThreadPoolExecutor(
                 MAX_THREADS,
                 MAX_THREADS,
                 0,
@@ -86,7 +85,7 @@ record ClusterStatus(
                     members,
                     own.groupEnabled() ? group(members) : null);
         } finally {
-            threads.shutdownNow();
+            Threads.stop(threads);
         }
     }
 

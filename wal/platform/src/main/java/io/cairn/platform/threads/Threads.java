@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -71,6 +72,17 @@ public final class Threads {
                 throw failure;
             }
             throw e.getCause() instanceof RuntimeException failure ? failure : e;
+        }
+    }
+
+    /**
+     * Shuts an executor down and discards its queued tasks. Unlike {@code shutdownNow}, it does not interrupt those in
+     * progress, because an interrupt closes any file channel that the thread uses, such as that of the WAL.
+     */
+    public static void stop(ThreadPoolExecutor executor) {
+        executor.shutdown();
+        for (Runnable task : executor.getQueue().toArray(new Runnable[0])) {
+            executor.remove(task);
         }
     }
 

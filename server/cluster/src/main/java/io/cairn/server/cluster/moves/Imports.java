@@ -319,7 +319,7 @@ public final class Imports implements AutoCloseable {
     @Override
     public void close() {
         ends = true;
-        thread.shutdownNow();
+        Threads.stop(thread);
         Threads.awaitAtShutdown("slot-imports", thread::awaitTermination);
     }
 }

@@ -460,6 +460,6 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
         listeners.forEach(listener -> listener.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);
-        names.shutdownNow(); // Last, because the bus thread resolves hostnames until it stops.
+        Threads.stop(names); // Last, because the bus thread resolves hostnames until it stops.
     }
 }

@@ -47,7 +47,6 @@ import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -96,7 +95,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final GroupBus groupBus = new GroupBus(() -> control().topology(), this::nowMillis);
     private volatile Runnable beforeFollowing = () -> {};
     private final AtomicLong roleChanges = new AtomicLong();
-    private final CountDownLatch loading = new CountDownLatch(1);
+    private volatile boolean isLoading = true;
     private volatile long startedMillis;
     private final RoleThread role = new RoleThread();
     private final RoleHandover handover;
@@ -241,20 +240,12 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             throw new IOException("the cluster bus cannot listen on any address: check the bind directive");
         }
         control.machine().listening();
-        role.run(this::awaitData);
+        role.suspend(); // until the data is loaded
         network.every(TICK_MILLIS, control::tick);
         LOG.info(
                 "cluster node started id={} busPort={}",
                 control.topology().myself().id(),
                 directives.busPort());
-    }
-
-    private void awaitData() {
-        try {
-            loading.await();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     /** Returns this node's place in the cluster. */
@@ -274,7 +265,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     /** Called once the data is loaded and replication has assumed the configured role. */
     public void loaded() {
         replication.get().leader().departed(this::hasDeparted);
-        loading.countDown();
+        isLoading = false;
+        role.resume();
         network.execute(control::loaded);
         memberChecks.start();
     }
@@ -355,7 +347,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     @Override
     public boolean isLoading() {
-        return loading.getCount() > 0;
+        return isLoading;
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.cairn.server.cluster.service;
 
 import io.cairn.platform.threads.Threads;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -16,8 +16,24 @@ import org.slf4j.LoggerFactory;
 final class RoleThread {
     private static final Logger LOG = LoggerFactory.getLogger(RoleThread.class);
 
-    private final ScheduledExecutorService executor =
+    private final CountDownLatch resumed = new CountDownLatch(1);
+    private final ScheduledThreadPoolExecutor executor =
             new ScheduledThreadPoolExecutor(1, task -> Threads.create("cluster-role", task));
+
+    /** Delays all later tasks until {@link #resume}. */
+    void suspend() {
+        run(() -> {
+            try {
+                resumed.await();
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        });
+    }
+
+    void resume() {
+        resumed.countDown();
+    }
 
     void run(Runnable work) {
         run(0, work);
@@ -43,9 +59,10 @@ final class RoleThread {
     /** Waits for the task in progress, and for the queued ones unless they are discarded. */
     void close(boolean discardsTasks) {
         if (discardsTasks) {
-            executor.shutdownNow();
+            Threads.stop(executor);
         }
         executor.shutdown();
+        resume();
         Threads.awaitAtShutdown("cluster-role", executor::awaitTermination);
     }
 }

@@ -2,9 +2,13 @@ package io.cairn.server.cluster.moves;
 
 import static io.cairn.testing.peer.Await.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.platform.threads.Threads;
 import io.cairn.server.cluster.Topology;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.RespClient;
@@ -13,6 +17,7 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -141,6 +146,38 @@ class MockSourceIT {
             expect(source, "REQUEST-PAUSE");
         }
         awaitFailed("Connection lost to source");
+    }
+
+    /** An interrupt of the import thread would close the file of the WAL. */
+    @Test
+    void shutdownDuringAnImportedWriteLeavesTheWalIntact() throws Exception {
+        FutureTask<Void> shutdown = new FutureTask<>(() -> {
+            node.end();
+            return null;
+        });
+        try (RespClient source = begin('a')) {
+            CommittableBatch holder = new CommittableBatch(node.context(), true);
+            holder.begin();
+            try {
+                holder.lockAll(List.of(new DbKey(0, new byte[] {'b'})));
+                source.send("SET", "b", "north");
+                source.flush();
+                await("the import waits for the key", () -> isCalling("CommittableBatch.lockAll"));
+                Threads.startDaemon("shutdown", shutdown);
+                await("the shutdown waits for the import", () -> isCalling("Imports.close", "Threads.awaitAtShutdown"));
+            } finally {
+                holder.abandon();
+            }
+            shutdown.get();
+        }
+        assertNull(node.context().failure());
+    }
+
+    /** Whether some thread is within all of these methods. */
+    private static boolean isCalling(String... methods) {
+        return Thread.getAllStackTraces().values().stream()
+                .map(Arrays::toString)
+                .anyMatch(stack -> Stream.of(methods).allMatch(method -> stack.contains("." + method + "(")));
     }
 
     private void refuses(String reason, Object... command) throws IOException {
