@@ -5,9 +5,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.element.LongMemberKey;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * Orders the long members of a sorted set that share a score and a prefix. Such members form a <em>group</em>.
@@ -15,8 +13,8 @@ import java.util.List;
  * <p>A member's SCORES key must sort in member order, which a {@link LongMemberKey} stub cannot ensure because two
  * members may differ only in their last byte. The prefix is therefore followed by a <em>label</em>, a number assigned
  * on insertion that lies between the labels of the member's neighbours. The neighbours are found by binary search,
- * reading and comparing members. When no number is left between two neighbours, the group is relabelled at even
- * intervals.
+ * reading and comparing members. When no number is left between two neighbours, {@link Relabelling} makes room
+ * around them.
  *
  * <p>Labels are unsigned and range from 1 to 2^64 - 2. They affect only the order of rows. With labels, ZADD takes 0.2
  * ms in a group of ten thousand members. Without them it would have to read the whole group, which takes ZRANGE 50 ms.
@@ -27,8 +25,8 @@ final class ScoreLabels {
     /** The label of a group's first member. */
     static final long FIRST = 1L << 63;
 
-    /** The label increment for members added at either end of a group, which leaves space for many more. */
-    static final long STEP = 1L << 40;
+    /** A member at either end of a group takes one part in 2^23 of the labels there, so 200 million can follow. */
+    private static final int END_STEP_SHIFT = 23;
 
     /** Below all labels. */
     static final long BELOW_ALL = 0;
@@ -40,6 +38,9 @@ final class ScoreLabels {
     interface Moves {
         /** Called when the key of a SCORES row changes. */
         void moved(byte[] before, byte[] after);
+
+        /** Must settle and forget all that refers to uncommitted rows, because the batch may spill next. */
+        void beforeSpill();
     }
 
     /** Labels of a member's neighbours, or its own. */
@@ -62,12 +63,12 @@ final class ScoreLabels {
         return ScoreRows.key(version, score, member, place.below);
     }
 
-    /** Returns the SCORES key for a long member that is being added. */
+    /** Returns the SCORES key for a long member that is being added. The batch may spill meanwhile. */
     byte[] newKey(double score, byte[] member, Moves moves) {
         Place place = find(score, member);
         long label = between(place.below, place.above);
         if (label == BELOW_ALL) {
-            spread(score, member, moves);
+            new Relabelling(batch, each -> ScoreRows.key(version, score, member, each), moves).around(place.below);
             place = find(score, member);
             label = between(place.below, place.above);
         }
@@ -94,12 +95,11 @@ final class ScoreLabels {
         if (below == BELOW_ALL && above == ABOVE_ALL) {
             return FIRST;
         }
-        long half = gap >>> 1;
-        long step = Long.compareUnsigned(half, STEP) < 0 ? half : STEP;
+        long step = Math.max(1, gap >>> END_STEP_SHIFT);
         if (above == ABOVE_ALL) {
             return below + step;
         }
-        return below == BELOW_ALL ? above - step : below + half;
+        return below == BELOW_ALL ? above - step : below + (gap >>> 1);
     }
 
     private Place find(double score, byte[] member) {
@@ -148,26 +148,6 @@ final class ScoreLabels {
         }
         int tailStart = LongMemberKey.tailStart(row);
         return Arrays.compareUnsigned(member, LongMemberKey.HEAD_BYTES, member.length, row, tailStart, row.length);
-    }
-
-    private void spread(double score, byte[] member, Moves moves) {
-        List<byte[]> keys = new ArrayList<>();
-        List<byte[]> values = new ArrayList<>();
-        try (RowCursor group = group(score, member)) {
-            for (group.seekToFirst(); group.valid(); group.next()) {
-                keys.add(group.key());
-                values.add(group.value());
-            }
-        }
-        for (byte[] key : keys) {
-            batch.rows().delete(Family.SCORES, key);
-        }
-        long distance = Long.divideUnsigned(ABOVE_ALL, keys.size() + 1L);
-        for (int i = 0; i < keys.size(); i++) {
-            byte[] key = ScoreRows.key(version, score, member, distance * (i + 1L));
-            batch.rows().put(Family.SCORES, key, values.get(i));
-            moves.moved(keys.get(i), key);
-        }
     }
 
     private StorageException lost() {

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * immediately. {@link #finish()} sets the key's meta row.
  *
  * <p>The meta row must be the one that the batch returned for writing, and nothing else may modify the set until the
- * edit is finished.
+ * edit is finished. Adding or moving a long member may {@linkplain CommandBatch#spillIfLarge spill}.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -394,7 +394,7 @@ public final class SortedSetEdit {
             batch.rows().put(Family.ROWS, rowKey, value);
         }
         byte[] scoreKey = LongMemberKey.isFor(member)
-                ? new ScoreLabels(batch, version).newKey(score, member, this::moved)
+                ? new ScoreLabels(batch, version).newKey(score, member, new RelabelledRows())
                 : ScoreRows.key(version, score, member);
         batch.rows().putNew(Family.SCORES, scoreKey, ScoreRows.mark(score, member));
         ends.added(scoreKey);
@@ -404,11 +404,23 @@ public final class SortedSetEdit {
         }
     }
 
-    /** Records that another member's SCORES key was relabelled, which does not change its rank. */
-    private void moved(byte[] before, byte[] after) {
-        if (counted) {
-            changes.add(new ScoreCounts.Change(before, -1));
-            changes.add(new ScoreCounts.Change(after, 1));
+    /** Keeps the index up to date with the SCORES keys of other members, which keep their ranks. */
+    private final class RelabelledRows implements ScoreLabels.Moves {
+        @Override
+        public void moved(byte[] before, byte[] after) {
+            if (counted) {
+                changes.add(new ScoreCounts.Change(before, -1));
+                changes.add(new ScoreCounts.Change(after, 1));
+            }
+        }
+
+        @Override
+        public void beforeSpill() {
+            if (counted) {
+                updateIndex();
+                changes.clear();
+            }
+            cache = null;
         }
     }
 

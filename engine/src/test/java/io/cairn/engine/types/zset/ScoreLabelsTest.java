@@ -101,6 +101,75 @@ class ScoreLabelsTest {
         }
     }
 
+    @Test
+    void relabelsOnlyTheNeighbourhoodOfAMember() throws IOException {
+        try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
+            NavigableSet<String> expected = new TreeSet<>();
+            SortedSetEdit edit = edit(bench);
+            for (long i = 0; i < 1000; i++) {
+                expected.add(member(i * 1000));
+                edit.add(bytes(member(i * 1000)), 0);
+            }
+            edit.finish();
+            bench.commit();
+            for (int i = 1; i <= 80; i++) {
+                edit = edit(bench);
+                expected.add(member(500_000 + i));
+                edit.add(bytes(member(500_000 + i)), 0);
+                edit.finish();
+                long bytes = bench.batch.needs().uncommittedBytes();
+                assertTrue(bytes < 300L * HEAD.length(), "member " + i + " changes " + bytes + " bytes");
+                bench.commit();
+            }
+            check(bench, expected);
+        }
+    }
+
+    /** Runs of neighbours use up the labels at one place, so that ever larger ranges are relabelled. */
+    @Seeded(runs = 2)
+    void keepsOrderAndRanksThroughRunsOfNeighbours(long seed) throws IOException {
+        Random random = new Random(seed);
+        try (Workbench bench = new Workbench(openStore(), Limits.DEFAULT)) {
+            NavigableSet<String> expected = new TreeSet<>();
+            for (int run = 0; run < 4; run++) {
+                long number = 10_000L + random.nextInt(1000);
+                int step = random.nextBoolean() ? 1 : -1;
+                SortedSetEdit edit = edit(bench);
+                for (int i = 0; i < 500; i++, number += step) {
+                    String member = member(number * 4 + (i % 2 == 0 ? run : 0));
+                    if (expected.add(member)) {
+                        edit.add(bytes(member), 0);
+                    }
+                    if (random.nextInt(50) == 0) {
+                        edit.finish();
+                        bench.commit();
+                        edit = edit(bench);
+                    }
+                }
+                for (int i = 0; i < 200; i++) {
+                    String member = member(number * 4) + (10_000 + run * 1000 + step * i);
+                    expected.add(member);
+                    edit.add(bytes(member), 0);
+                }
+                edit.finish();
+                bench.commit();
+                check(bench, expected);
+            }
+        }
+    }
+
+    /** A bulk load cannot relabel. */
+    @Test
+    void hasLabelsForMillionsOfMembersAtEitherEnd() {
+        long highest = ScoreLabels.FIRST;
+        long lowest = ScoreLabels.FIRST;
+        for (int i = 0; i < 10_000_000; i++) {
+            highest = ScoreLabels.between(highest, ScoreLabels.ABOVE_ALL);
+            lowest = ScoreLabels.between(ScoreLabels.BELOW_ALL, lowest);
+            assertTrue(highest != 0 && lowest != 0);
+        }
+    }
+
     @Seeded(runs = 4)
     void countsAndRanksMembersOfOneGroup(long seed) throws IOException {
         Random random = new Random(seed);

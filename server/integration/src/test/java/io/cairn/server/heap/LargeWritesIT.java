@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.server.replication.CapabilityFilter;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.FaultyDisk;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A write that spills is atomic, blocks only its keys, and never reaches a replica that cannot apply it. */
@@ -159,6 +161,35 @@ class LargeWritesIT {
         String reply = node.reply("EVAL", "for i = 1, 110 do redis.call('SPOP', 's', 100) end", 0);
         assertTrue(reply.contains("write batch too large"), reply);
         assertEquals("12000", node.reply("SCARD", "s"));
+    }
+
+    static List<Boolean> withAndWithoutScript() {
+        return Tier.rotate(1, List.of(false, true));
+    }
+
+    /** The members come at one place of the order, so some of them relabel more neighbours than the budget holds. */
+    @ParameterizedTest
+    @MethodSource("withAndWithoutScript")
+    void aZaddSpillsTheMembersThatItRelabels(boolean isInScript) throws Exception {
+        String prefix = "p".repeat(1024);
+        int members = 1500;
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        node.server().context().configure(settings -> settings.withMaxHeapBytes(3 << 20));
+        try (RespClient client = node.connect()) {
+            client.succeed("ZADD", "z", 0, prefix + "0", 0, prefix + "z");
+            for (int i = 1; i <= members; i++) {
+                String member = prefix + (1000 + i);
+                Object reply = isInScript
+                        ? client.call(
+                                "EVAL", "redis.call('INCR', 'n') return redis.call('ZADD', 'z', 0, ARGV[1])", 0, member)
+                        : client.call("ZADD", "z", 0, member);
+                assertEquals(1L, reply);
+            }
+            assertTrue(node.server().context().spilledWrites() > 0);
+            for (int i = 1; i <= members; i++) {
+                assertEquals((long) i, client.call("ZRANK", "z", prefix + (1000 + i)));
+            }
+        }
     }
 
     @Test
