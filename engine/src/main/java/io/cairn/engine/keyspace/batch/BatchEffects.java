@@ -46,6 +46,7 @@ final class BatchEffects implements Commit.Log {
     private List<OldRow> oldRows = new ArrayList<>();
     private long oldRowBytes;
     private List<Effect> effects = new ArrayList<>();
+    private int takenEffects;
     private int firstDb = -1;
     private int db = -1;
     private long changes;
@@ -116,6 +117,17 @@ final class BatchEffects implements Commit.Log {
         return total;
     }
 
+    /** Returns the heap of the arguments of the effects that the current unit has added since the last call. */
+    long takeNewEffectBytes() {
+        long total = 0;
+        for (; takenEffects < effects.size(); takenEffects++) {
+            for (byte[] arg : effects.get(takenEffects).args()) {
+                total += ChangeBytes.ARGUMENT + (long) arg.length;
+            }
+        }
+        return total;
+    }
+
     void effect(int ofDb, byte[]... args) {
         executed(args);
         effects.add(new Effect(ofDb, args));
@@ -165,6 +177,7 @@ final class BatchEffects implements Commit.Log {
         if (count > 1) {
             bytes.appendExec();
         }
+        takenEffects = 0;
         if (count > RowChanges.KEPT) {
             effects = new ArrayList<>();
         } else {
@@ -219,6 +232,7 @@ final class BatchEffects implements Commit.Log {
         db = mark.db();
         changes = mark.changes();
         effects.subList(mark.effects(), effects.size()).clear();
+        takenEffects = Math.min(takenEffects, mark.effects());
     }
 
     void clear() {
@@ -231,6 +245,7 @@ final class BatchEffects implements Commit.Log {
             oldRowBytes = 0;
         }
         effects.clear();
+        takenEffects = 0;
         firstDb = -1;
         db = -1;
         changes = 0;

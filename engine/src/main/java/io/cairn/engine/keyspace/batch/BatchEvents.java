@@ -20,13 +20,18 @@ public final class BatchEvents {
     private static final Logger LOG = LoggerFactory.getLogger(BatchEvents.class);
 
     private final EngineContext context;
+    private final BatchMode mode;
+    private final BatchNeeds needs;
     private final List<Announcement> queued = new ArrayList<>();
+    private long heapBytes;
     private int wanted;
     private int expired;
     private int addedExpires;
 
-    BatchEvents(EngineContext context) {
+    BatchEvents(EngineContext context, BatchMode mode, BatchNeeds needs) {
         this.context = context;
+        this.mode = mode;
+        this.needs = needs;
     }
 
     /** Returns whether events of this class are enabled. */
@@ -37,7 +42,7 @@ public final class BatchEvents {
     /** Queues an event if its class is enabled. */
     public void notify(Event kind, String name, int db, byte[] key) {
         if ((wanted & kind.bit()) != 0) {
-            queued.add(new KeyEvent(kind, name, db, key));
+            announce(new KeyEvent(kind, name, db, key));
         }
     }
 
@@ -62,6 +67,19 @@ public final class BatchEvents {
     /** Queues another kind of announcement. */
     public void announce(Announcement announcement) {
         queued.add(announcement);
+        long bytes = countedBytes(announcement);
+        heapBytes += bytes;
+        needs.countAnnounced(bytes);
+    }
+
+    /** A replay announces little more than the arguments of its commands, which have their own reservation. */
+    private long countedBytes(Announcement announcement) {
+        return mode.isStreaming() ? 0 : announcement.heapBytes();
+    }
+
+    /** Returns the heap that is counted for the queued announcements. */
+    long heapBytes() {
+        return heapBytes;
     }
 
     void begin() {
@@ -82,7 +100,9 @@ public final class BatchEvents {
         expired = (int) (mark >>> Integer.SIZE);
         int size = (int) mark;
         if (queued.size() > size) {
-            queued.subList(size, queued.size()).clear();
+            List<Announcement> undone = queued.subList(size, queued.size());
+            undone.forEach(each -> heapBytes -= countedBytes(each));
+            undone.clear();
         }
     }
 
@@ -102,5 +122,6 @@ public final class BatchEvents {
             }
         }
         queued.clear();
+        heapBytes = 0;
     }
 }

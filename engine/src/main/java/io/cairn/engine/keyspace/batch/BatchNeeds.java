@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.lock.LockMode;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.StorageException;
@@ -39,6 +40,8 @@ public final class BatchNeeds {
     /** A larger heap reservation than the command was granted, for large values and changes. */
     public record Heap(long bytes) implements Need {}
 
+    final RetainedBytes retained = new RetainedBytes();
+
     private final CommandBatch batch;
     private long heapBytes;
     private long givenHeapBytes = Long.MAX_VALUE;
@@ -58,6 +61,7 @@ public final class BatchNeeds {
     }
 
     void beginUnit() {
+        retained.clear();
         rowsLeft = ROWS_ON_LOOP_MAX;
         coveredBytes = changedBytes + SMALL_BYTES;
     }
@@ -69,6 +73,7 @@ public final class BatchNeeds {
      * @param reserve receives the heap for the batch's changes and reservations whenever they have grown by a large amount
      */
     public void limitUnit(long maxBytes, long argumentBytes, LongConsumer reserve) {
+        retained.clear();
         limitBytes = changedBytes + maxBytes - argumentBytes;
         slackBytes = Math.min(argumentBytes, RESERVATION_SLACK_BYTES);
         coveredBytes = Math.min(limitBytes, changedBytes + SMALL_BYTES);
@@ -106,6 +111,7 @@ public final class BatchNeeds {
     void countRowChange(byte[] key, byte[] row) {
         countRow();
         count(ChangeBytes.ofRow(key, row));
+        retain(row);
     }
 
     /** Counts an in-place edit of a row. */
@@ -116,6 +122,14 @@ public final class BatchNeeds {
     /** Counts a key that is set or deleted. */
     void countKeyChange(byte[] key, byte @Nullable [] row) {
         count(ChangeBytes.ofKey(key, row));
+        retain(row);
+    }
+
+    /** The in-memory store shares its large rows with the batch, and keeps them after the commit. */
+    private void retain(byte @Nullable [] row) {
+        if (row != null && row.length > SMALL_BYTES && batch.access.keyspace().store() instanceof DiskStore) {
+            retained.add(row);
+        }
     }
 
     /**
@@ -141,8 +155,40 @@ public final class BatchNeeds {
         for (byte[] arg : args) {
             bytes += arg.length;
         }
-
         count(bytes);
+        retained.counted(bytes);
+    }
+
+    /**
+     * Counts the {@link RetainedBytes} of a command of a transaction, script or replayed unit that has just run. They are
+     * on the heap already, so only a later command can fail for them.
+     *
+     * @param reservedBytes the heap that stays reserved for the command and its arguments until the unit ends
+     */
+    public void countRetained(long reservedBytes) {
+        changedBytes += retained.take(batch.log.takeNewEffectBytes(), reservedBytes);
+    }
+
+    /** Returns whether the current unit has set a large row, without which a replayed command retains nothing. */
+    public boolean hasLargeRows() {
+        return retained.hasLargeRows();
+    }
+
+    /** Counts an announcement. As with {@link #countRetained}, only a later command can fail for it. */
+    void countAnnounced(long bytes) {
+        changedBytes += bytes;
+    }
+
+    /**
+     * Reserves heap for all that the earlier commands of the unit have retained.
+     *
+     * @throws WouldBlockException if not enough is free now, or on an event loop; the unit must be aborted
+     * @throws BatchTooLargeException if the amount exceeds the total budget
+     */
+    public void requireHeapForRetained() {
+        if (changedBytes > coveredBytes) {
+            requireHeapForChanges();
+        }
     }
 
     /**
@@ -204,6 +250,7 @@ public final class BatchNeeds {
     void spilled(long bytes) {
         loadedBytes = 0;
         changedBytes = bytes;
+        retained.releaseRows();
     }
 
     /** Returns whether the batch has changed so much that it should commit before the next command. */
@@ -225,6 +272,7 @@ public final class BatchNeeds {
     void rollback(long changed, long held) {
         changedBytes = changed + loadedBytes;
         heapBytes = held;
+        retained.releaseRows();
     }
 
     /**
@@ -379,6 +427,7 @@ public final class BatchNeeds {
 
     void endBatch() {
         endUnit();
+        retained.clear();
         changedBytes = 0;
         loadedBytes = 0;
 

@@ -79,7 +79,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         this.rowAccess = new RowAccess(
                 access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys, new ParallelReads(context)::run);
         this.isolation = new Isolation(this, context.latestReadMicros);
-        this.events = new BatchEvents(context);
+        this.events = new BatchEvents(context, mode, needs);
         this.dependencies = new BatchDependencies(context.committed(), metas, layout);
     }
 
@@ -230,8 +230,10 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * @throws WouldBlockException if the unit must be retried in a batch of its own
      */
     public void spillIfLarge() {
-        if (spill.isDue(needs.uncommittedBytes(), needs.limitOfChanges())) {
-            needs.spilled(spill.spill(needs.uncommittedBytes()));
+        long eventBytes = events.heapBytes(); // they cannot spill
+        long bytes = needs.uncommittedBytes() - eventBytes;
+        if (spill.isDue(bytes, needs.limitOfChanges() - eventBytes)) {
+            needs.spilled(spill.spill(bytes) + eventBytes);
         }
     }
 
@@ -489,6 +491,9 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /** Counts the row that a key is about to get, and records its current one for rollback. */
     private void save(MetaOverlay.Entry entry, byte @Nullable [] next) {
         needs.countKeyChange(entry.key, next);
+        if (needs.retained.hasLargeRows() && entry.changed()) {
+            needs.retained.remove(entry.row);
+        }
         needs.count(-undo.save(entry, 0, entry.row));
     }
 

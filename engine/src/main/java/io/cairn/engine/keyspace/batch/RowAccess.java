@@ -189,6 +189,9 @@ public final class RowAccess {
     private void changeRow(Family family, byte[] key, byte[] value, boolean isNew) {
         needs.countRowChange(key, value);
         RowOverlay overlay = rows.of(family);
+        if (needs.retained.hasLargeRows()) {
+            needs.retained.remove(overlay.find(key));
+        }
         boolean isMeasured =
                 access.keyspace().liveSize() != null && family != Family.SYSTEM && overlay.find(key) == null;
         int storedBytes = isMeasured && !isNew ? storedBytes(family, key, value) : -1;

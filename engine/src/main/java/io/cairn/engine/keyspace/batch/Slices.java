@@ -45,7 +45,9 @@ public final class Slices {
     /** Like {@link #add}, for an element that is written again, and so stays on the heap until the batch spills. */
     public void addMoved(long elementBytes) {
         add(elementBytes);
-        batch.needs.count(Math.max(0, elementBytes - BatchNeeds.SMALL_BYTES)); // a change counts only the rest
+        long largeBytes = Math.max(0, elementBytes - BatchNeeds.SMALL_BYTES); // a change counts only the rest
+        batch.needs.count(largeBytes);
+        batch.needs.retained.counted(largeBytes);
     }
 
     /** Returns whether the slice should end. An empty one never does. */

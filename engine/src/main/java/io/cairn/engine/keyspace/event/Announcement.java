@@ -5,4 +5,10 @@ package io.cairn.engine.keyspace.event;
  *
  * <p><i>Immutable.</i>
  */
-public interface Announcement {}
+public interface Announcement {
+    /** About the heap that an announcement takes apart from its strings. */
+    int OVERHEAD_BYTES = 100;
+
+    /** Returns the heap that it holds until the commit, unless a change of the batch already accounts for that. */
+    long heapBytes();
+}

@@ -86,6 +86,7 @@ public final class CommandRunner {
             batch.forbidSpill(); // from here on, a failure must not discard the earlier commands
         }
         batch.spillIfLarge();
+        batch.needs().requireHeapForRetained();
         long start = Stopwatch.nanos();
         CommittableBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();
@@ -99,6 +100,7 @@ public final class CommandRunner {
                 MonitorFeed.report(batch, session, entry, args);
             }
             batch.release(mark);
+            batch.needs().countRetained(session.isScript() ? 0 : reservedBytes(batch, mark, args));
             accounts.get().ranWithin(session, entry, args, reply, Stopwatch.nanos() - start);
             return reply;
         } catch (CommandException e) {
@@ -110,5 +112,10 @@ public final class CommandRunner {
             accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), Stopwatch.nanos() - start);
             throw e;
         }
+    }
+
+    /** Unlike a script, a transaction keeps the reservations of its commands and of their arguments until it ends. */
+    private static long reservedBytes(CommittableBatch batch, CommittableBatch.Mark before, byte[][] args) {
+        return Call.heapBytes(args) + Math.max(0, batch.needs().heldBytes() - before.heldBytes());
     }
 }

@@ -137,6 +137,9 @@ public final class ReplayExecutor implements CommandExecutor {
             if (call.waiting() != null) {
                 throw failed(batch, "the command would block");
             }
+            if (batch.needs().hasLargeRows()) {
+                batch.needs().countRetained(Call.heapBytes(args));
+            }
         } catch (CommandException e) {
             countError(batch);
             throw new UnexecutableException(e.reply(), true);

@@ -14,4 +14,9 @@ import org.jspecify.annotations.Nullable;
  * @param publisher the writes that the publishing client has made or seen, which the message waits for; null if it
  *     comes from another node
  */
-public record Message(Topic to, byte[] text, @Nullable Dependency publisher) implements Announcement {}
+public record Message(Topic to, byte[] text, @Nullable Dependency publisher) implements Announcement {
+    @Override
+    public long heapBytes() {
+        return OVERHEAD_BYTES + (long) to.name().length + text.length;
+    }
+}

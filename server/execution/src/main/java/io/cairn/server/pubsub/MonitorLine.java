@@ -7,4 +7,9 @@ import io.cairn.engine.keyspace.event.Announcement;
  *
  * <p><i>Immutable.</i>
  */
-public record MonitorLine(String text) implements Announcement {}
+public record MonitorLine(String text) implements Announcement {
+    @Override
+    public long heapBytes() {
+        return OVERHEAD_BYTES + (long) text.length();
+    }
+}
