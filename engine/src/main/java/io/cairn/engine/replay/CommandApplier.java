@@ -123,6 +123,7 @@ public final class CommandApplier {
     private long decoded; // position after the last decoded byte
     private long applied; // position after the last executed unit
     private long committed;
+    private long currentCycle = -1; // the cycle of the batch in which the stream was last found current
     private int units;
     private long unitBytes; // heap held by the commands of the unit
     private boolean contended;
@@ -339,7 +340,6 @@ public final class CommandApplier {
             batch.replayed(applied, appliedDb);
         }
         batch.commit();
-        batch.mode().streaming(false);
         committed = applied;
         units = 0;
         if (unit.isEmpty()) {
@@ -351,7 +351,6 @@ public final class CommandApplier {
     public void abandon() {
         heap.release();
         batch.abandon();
-        batch.mode().streaming(false);
     }
 
     private void complete(long end, long nowMillis) {
@@ -386,7 +385,7 @@ public final class CommandApplier {
             batch.exclusively(nowMillis, () -> {
                 requireCurrent();
                 try {
-                    execute(end, batch.mark());
+                    execute(end, batch.mark(), true);
                 } catch (UnitFailedException e) {
                     batch.abandon(); // an already exclusive batch would otherwise commit it with later units
                     throw e;
@@ -402,10 +401,7 @@ public final class CommandApplier {
             if (!isInRun) {
                 lock(nowMillis);
             }
-            if (oldRows != null) {
-                oldRows.supply(batch, unchangedFrom, applied);
-            }
-            execute(end, mark);
+            execute(end, mark, false);
         } catch (UnitFailedException | WouldBlockException e) {
             batch.rollback(mark);
             boolean followsOthers = applied > committed;
@@ -414,8 +410,6 @@ public final class CommandApplier {
                 throw e;
             }
             run(end, nowMillis); // it spills, which needs a batch of its own
-        } finally {
-            batch.forgetSuppliedValues();
         }
     }
 
@@ -451,7 +445,7 @@ public final class CommandApplier {
             throw WouldBlockException.INSTANCE;
         }
         batch.begin(nowMillis); // each unit runs with its record's timestamp
-        if (!wasOpen) {
+        if (currentCycle != batch.cycle()) { // the caller may have opened the batch
             requireCurrent();
         }
     }
@@ -461,16 +455,36 @@ public final class CommandApplier {
             batch.abandon();
             throw new ReplayStoppedException();
         }
-        batch.mode().streaming(true);
+        currentCycle = batch.cycle();
     }
 
-    private void execute(long end, CommittableBatch.Mark ofUnit) {
+    /** Every replayed command passes here, so its mode depends neither on the caller nor on the state of the batch. */
+    private void execute(long end, CommittableBatch.Mark ofUnit, boolean isExclusiveUnit) {
+        batch.mode().streaming(true);
+        try {
+            beginUnit(isExclusiveUnit);
+            executeCommands(end, ofUnit);
+            batch.endUnit();
+            batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
+        } finally {
+            batch.forgetSuppliedValues();
+            batch.mode().streaming(false);
+        }
+    }
+
+    private void beginUnit(boolean isExclusiveUnit) {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
         } else if (!batch.context().primary()) {
             batch.needs().limitUnit(UnitHeap.MAX_BYTES, unitBytes, onChanges);
         }
-        batch.allowSpill(false);
+        batch.allowSpill(false); // before old rows load keys, since only a unit that finds the batch empty may spill
+        if (oldRows != null && !isExclusiveUnit) {
+            oldRows.supply(batch, unchangedFrom, applied);
+        }
+    }
+
+    private void executeCommands(long end, CommittableBatch.Mark ofUnit) {
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
         int prefetched = 1;
         for (int i = 0; i < unit.size(); i++) {
@@ -518,8 +532,6 @@ public final class CommandApplier {
                 batch.release(before);
             }
         }
-        batch.endUnit();
-        batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
     }
 
     private boolean useHint(Queued command) {

@@ -40,6 +40,7 @@ class CommandApplierTest {
     private final class Executor implements CommandExecutor {
         @Override
         public void execute(CommandBatch inBatch, int db, byte[][] args) {
+            assertTrue(inBatch.mode().isStreaming());
             executed.add(db + ":" + new String(args[0], US_ASCII));
             if (new String(args[0], US_ASCII).startsWith("NO")) {
                 throw new UnexecutableException("unknown");
@@ -134,6 +135,15 @@ class CommandApplierTest {
         applier.apply(buffer(stream), 1);
         assertEquals(1, keyspace.state().keys(0));
         assertEquals(100 + stream.length(), keyspace.end());
+    }
+
+    @Test
+    void aBatchThatTheCallerHasOpenedStreamsOnlyDuringTheReplay() {
+        batch.exclusively(() -> {
+            applier.apply(buffer(command("SET", "a", "1") + command("FLUSHALL") + command("SET", "b", "1")), 1);
+            assertFalse(batch.mode().isStreaming());
+        });
+        assertEquals(List.of("0:SET", "0:FLUSHALL", "0:SET"), executed);
     }
 
     @Test

@@ -548,7 +548,7 @@ class FormerVersionIT {
         return digest.sum();
     }
 
-    private static void unpack(String name, Path into) throws IOException {
+    static void unpack(String name, Path into) throws IOException {
         InputStream packed = Objects.requireNonNull(FormerVersionIT.class.getResourceAsStream(name), name);
         try (ZipInputStream files = new ZipInputStream(packed)) {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
