@@ -104,7 +104,7 @@
     <!-- JUnit tag expressions that select the unit and the integration tests. -->
     <cairn.test.unit>any() | none()</cairn.test.unit>
     <cairn.test.integration>any() | none()</cairn.test.integration>
-    <!-- Parallel JVMs for integration tests, which spend most of their time waiting for processes and timeouts. -->
+    <!-- Parallel JVMs for integration tests. They are bound by CPU time; more JVMs than cores keep the cores busy while a test waits. -->
     <cairn.test.forks>5</cairn.test.forks>
     <!-- Skipping the tests skips both unit and integration tests. -->
     <skipTests>false</skipTests>
