@@ -80,10 +80,24 @@ final class ContinuousIntegrationIT {
 
     @Test
     void stepThatFailsWithoutFailedTestsCountsAsOneFailure() throws IOException {
-        stub("bin/cairn-test", "echo 'cairn: 10 passed, 0 failed, 0 skipped'; exit 1");
         stub("bin/cairn-tour", "false");
+        assertResult(1, "cairn: 15 passed, 1 failed, 1 skipped\n", "--full");
         stub("packaging/test", "false");
-        assertResult(1, "cairn: 10 passed, 3 failed, 0 skipped\n", "--full");
+        assertResult(1, "not run after a failure: tour\ncairn: 10 passed, 1 failed, 1 skipped\n", "--full");
+        stub("bin/cairn-test", "echo 'cairn: 10 passed, 0 failed, 0 skipped'; exit 1");
+        assertResult(1, "cairn: 10 passed, 1 failed, 0 skipped\n", "--full");
+    }
+
+    @Test
+    void packageTestsDoNotRunAfterAFailure() throws IOException {
+        String end = "not run after a failure: package tests\ncairn: 9 passed, 1 failed, 0 skipped\n";
+        stub("bin/cairn-test", "echo 'cairn: 9 passed, 1 failed, 0 skipped'; exit 1");
+        assertResult(1, end);
+        stub("bin/cairn-test", """
+                echo 'cairn: skipped: SomeIT#other: no Redis'
+                echo 'cairn: 9 passed, 0 failed, 1 skipped'
+                """);
+        assertResult(1, end);
     }
 
     private void stub(String name, String commands) throws IOException {
