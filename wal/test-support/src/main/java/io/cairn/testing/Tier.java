@@ -26,7 +26,7 @@ public final class Tier {
 
     /**
      * Returns all variants of a test in a full run, and otherwise {@code count} consecutive ones. The property
-     * {@code cairn.rotation}, which {@code bin/cairn-test} derives from the commit, selects the first.
+     * {@code cairn.rotation}, which {@code bin/cairn-test} derives from the product's sources, selects the first.
      */
     public static <T> List<T> rotate(int count, List<T> variants) {
         List<T> rotated = new ArrayList<>(variants);
