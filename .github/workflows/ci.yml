@@ -14,6 +14,10 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1/4, 2/4, 3/4, 4/4]
     uses: ./.github/workflows/run.yml
     with:
-      command: .ci/run
+      command: .ci/run --part=${{ matrix.part }}

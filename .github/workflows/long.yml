@@ -9,14 +9,12 @@ permissions:
   contents: read
 
 jobs:
-  # The classes are divided by their initials, because a job may take only six hours.
+  # The tests are divided, because a job may take only six hours.
   long:
     strategy:
       fail-fast: false
       matrix:
-        initials: [A-B, C, D-F, G-L, M-P, Q-R, S, T-Z]
+        part: [1/8, 2/8, 3/8, 4/8, 5/8, 6/8, 7/8, 8/8]
     uses: ./.github/workflows/run.yml
     with:
-      command: >-
-        bin/cairn-test -Plongtests -Dcairn.test.seconds=21000
-        $(git ls-files '*/src/test/*' | sed -nE 's,.*/([${{ matrix.initials }}][[:alnum:]]*(Test|IT))[.]java$,\1,p' | sort -u)
+      command: bin/cairn-test -Plongtests -Pquick -Dcairn.test.seconds=21000 --part=${{ matrix.part }}

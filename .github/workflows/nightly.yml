@@ -11,9 +11,13 @@ permissions:
 jobs:
   # CI runs only a part of the seeds, rounds and peers.
   full:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [1/4, 2/4, 3/4, 4/4]
     uses: ./.github/workflows/run.yml
     with:
-      command: .ci/run --full
+      command: .ci/run --full --part=${{ matrix.part }}
 
   # Ordinary builds use fixed seeds. This job searches for new faults, and its log says how to repeat a run.
   seeds:

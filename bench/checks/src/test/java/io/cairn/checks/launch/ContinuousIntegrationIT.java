@@ -70,6 +70,17 @@ final class ContinuousIntegrationIT {
     }
 
     @Test
+    void onlyTheFirstPartHasThePackageTestsAndTheTour() throws IOException {
+        stub("bin/cairn-test", "echo \"$*\" >arguments; echo 'cairn: 1 passed, 0 failed, 0 skipped'");
+        assertResult(0, "cairn: 1 passed, 0 failed, 0 skipped\n", "--full", "--part=11/12");
+        assertEquals("--ci --full --part=11/12\n", Files.readString(root.resolve("arguments")));
+        assertResult(0, "cairn: 7 passed, 0 failed, 0 skipped\n", "--full", "--part=1/12");
+        assertLinesMatch(
+                List.of("cairn: time: +\\d+ s  package tests", "cairn: time: +\\d+ s  tour"),
+                Files.readAllLines(root.resolve("target/times")));
+    }
+
+    @Test
     void unexpectedSkipFails() throws IOException {
         stub("packaging/test", """
                 echo 'cairn: skipped: the image: no namespaces here'

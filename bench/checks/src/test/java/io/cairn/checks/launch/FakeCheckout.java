@@ -51,6 +51,7 @@ final class FakeCheckout {
         }
         stub("path/apt-get", "false");
         stub("path/mvn", MAVEN);
+        write(".ci/test-times", "# A comment.\n");
         write("jdk/release", "JAVA_VERSION=\"17\"\n");
         write("server/frameworks/node/package.json", "");
         write("app/src/main/java/io/cairn/Server.java", "class Server {}");
