@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -44,7 +46,7 @@ class ManualLinksTest {
 
     /**
      * The pages that the alerts, messages and systemd units of releases 1.0 to 1.2 name, each with the present location of
-     * its topic. Operators keep their copies of the alerting rules, so each path remains as a page with a link.
+     * its topic. Operators keep their copies of the alerting rules, so the packages and the site have a page with a link at each path.
      */
     private static final Map<String, String> RELEASED_PATHS = Map.of(
             "docs/backup.md", "docs/operate/backup.md",
@@ -71,9 +73,14 @@ class ManualLinksTest {
     @ParameterizedTest
     @MethodSource("pages")
     void linksLeadToPackagedFilesAndExistingHeadings(String name) throws IOException {
+        assertLinksAreValid(name, ROOT.resolve(name));
+    }
+
+    /** Checks the links in a file as if it were the named page. */
+    private static void assertLinksAreValid(String name, Path file) throws IOException {
         Path page = ROOT.resolve(name);
         List<String> broken = new ArrayList<>();
-        for (String link : matches(RELATIVE_LINK, page)) {
+        for (String link : matches(RELATIVE_LINK, file)) {
             String[] parts = link.split("#", 2);
             Path target =
                     parts[0].isEmpty() ? page : page.resolveSibling(parts[0]).normalize();
@@ -105,15 +112,28 @@ class ManualLinksTest {
     @Test
     void indexListsEveryPage() throws IOException {
         List<String> unlisted = new ArrayList<>(pages());
-        unlisted.removeAll(targets(INDEX));
-        unlisted.removeAll(RELEASED_PATHS.keySet());
+        unlisted.removeAll(targets(INDEX, ROOT.resolve(INDEX)));
         assertEquals(List.of(INDEX), unlisted);
     }
 
     @Test
-    void pathsInReleasedMessagesLeadToTheirTopics() throws IOException {
+    void pathsInReleasedMessagesLeadToTheirTopics(@TempDir Path tree) throws Exception {
+        Path docs = Files.createDirectory(tree.resolve("docs"));
+        Process generator = new ProcessBuilder(
+                        "bash", "-c", ". packaging/redirects && make_redirects \"$0\"", docs.toString())
+                .directory(ROOT.toFile())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(generator.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, generator.waitFor(), output);
+        try (Stream<Path> files = Files.list(docs)) {
+            assertEquals(RELEASED_PATHS.size(), files.count());
+        }
         for (Map.Entry<String, String> path : RELEASED_PATHS.entrySet()) {
-            assertTrue(targets(path.getKey()).contains(path.getValue()), path.toString());
+            String name = path.getKey();
+            assertFalse(Files.exists(ROOT.resolve(name)), name + " would be overwritten in the packages");
+            assertTrue(targets(name, tree.resolve(name)).contains(path.getValue()), path.toString());
+            assertLinksAreValid(name, tree.resolve(name));
         }
     }
 
@@ -143,14 +163,13 @@ class ManualLinksTest {
         String heading = reference.group("heading");
         String anchor = reference.group("anchor");
         return Files.exists(page)
-                && !RELEASED_PATHS.containsKey(name)
                 && (heading == null || matches(HEADING, page).stream().anyMatch(text -> text.startsWith(heading)))
                 && (anchor == null || anchors(page).contains(anchor));
     }
 
-    /** The targets of the links on a page, relative to the root of the repository. */
-    private static List<String> targets(String page) throws IOException {
-        return matches(RELATIVE_LINK, ROOT.resolve(page)).stream()
+    /** The targets of the links in the file of a page, relative to the root of the repository. */
+    private static List<String> targets(String page, Path file) throws IOException {
+        return matches(RELATIVE_LINK, file).stream()
                 .map(link -> Path.of(page).resolveSibling(link).normalize().toString())
                 .toList();
     }
