@@ -40,8 +40,9 @@ public interface Caller {
      * Saves the position of a keyspace scan that continued from cursor {@code from}, and returns the next cursor (never
      * 0).
      */
-    long rememberCursor(int db, byte[] lastKey, long from);
+    long rememberCursor(int db, ScanPosition position, long from);
 
-    /** The key saved by {@link #rememberCursor}, or null if the cursor is unknown, in which case the scan restarts. */
-    byte @Nullable [] recallCursor(int db, long cursor);
+    /** The position saved by {@link #rememberCursor}, or null if the cursor is unknown, in which case the scan restarts. */
+    @Nullable
+    ScanPosition recallCursor(int db, long cursor);
 }

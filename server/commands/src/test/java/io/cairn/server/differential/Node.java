@@ -21,6 +21,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Fieldsets;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.ScanPosition;
 import io.cairn.wal.SyncPolicy;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -319,7 +320,7 @@ public final class Node implements Subject {
     }
 
     private static final class Client implements Caller {
-        private final Map<Long, byte[]> keys = new HashMap<>();
+        private final Map<Long, ScanPosition> positions = new HashMap<>();
         private final Fieldsets fieldsets = new Fieldsets();
 
         @Override
@@ -333,14 +334,14 @@ public final class Node implements Subject {
         }
 
         @Override
-        public long rememberCursor(int db, byte[] lastKey, long from) {
-            keys.put(keys.size() + 1L, lastKey);
-            return keys.size();
+        public long rememberCursor(int db, ScanPosition position, long from) {
+            positions.put(positions.size() + 1L, position);
+            return positions.size();
         }
 
         @Override
-        public byte @Nullable [] recallCursor(int db, long cursor) {
-            return keys.get(cursor);
+        public @Nullable ScanPosition recallCursor(int db, long cursor) {
+            return positions.get(cursor);
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.cairn.server.session;
 
 import io.cairn.platform.heap.HeapLimit;
+import io.cairn.server.command.ScanPosition;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -8,7 +9,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps SCAN cursors to the last key returned.
+ * Maps SCAN cursors to the positions of their scans.
  *
  * <p>A cursor is a random number below 2^53, so that clients with only floating-point numbers represent it exactly. A
  * cursor from another node or from before a restart is therefore unknown, and its iteration starts over.
@@ -23,10 +24,14 @@ public final class Cursors {
     private static final long END = 1L << 53;
     private static final int PLACES_MAX = 1 << 16;
     private static final long KEY_BYTES_MAX = 16 << 20;
-    private static final int PLACE_BYTES = 128;
+    private static final int PLACE_BYTES = 160;
     private static final long BYTES_MAX = HeapLimit.SCAN_CURSORS.bytes();
 
-    private record Place(int db, byte[] lastKey, long before) {}
+    private record Place(int db, ScanPosition position, long before) {
+        int keyBytes() {
+            return position.lastKey().length;
+        }
+    }
 
     private final Map<Long, Place> places = new LinkedHashMap<>(64, 0.75f, true);
     private final RandomGenerator random;
@@ -42,7 +47,7 @@ public final class Cursors {
      *
      * @param from the cursor that this step started from; 0 for the first step
      */
-    synchronized long remember(int db, byte[] lastKey, long from) {
+    synchronized long remember(int db, ScanPosition position, long from) {
         Place previous = places.get(from);
         if (previous != null) {
             forget(previous.before());
@@ -51,11 +56,11 @@ public final class Cursors {
         do {
             cursor = random.nextLong(1, END);
         } while (places.containsKey(cursor));
-        places.put(cursor, new Place(db, lastKey, from));
-        keyBytes += lastKey.length;
+        places.put(cursor, new Place(db, position, from));
+        keyBytes += position.lastKey().length;
         Iterator<Place> eldest = places.values().iterator();
         while (places.size() > 1 && isOverfull()) {
-            keyBytes -= eldest.next().lastKey().length;
+            keyBytes -= eldest.next().keyBytes();
             eldest.remove();
         }
         return cursor;
@@ -69,11 +74,11 @@ public final class Cursors {
 
     private void forget(long cursor) {
         Place gone = places.remove(cursor);
-        keyBytes -= gone == null ? 0 : gone.lastKey().length;
+        keyBytes -= gone == null ? 0 : gone.keyBytes();
     }
 
-    synchronized byte @Nullable [] recall(int db, long cursor) {
+    synchronized @Nullable ScanPosition recall(int db, long cursor) {
         Place place = places.get(cursor);
-        return place == null || place.db() != db ? null : place.lastKey();
+        return place == null || place.db() != db ? null : place.position();
     }
 }

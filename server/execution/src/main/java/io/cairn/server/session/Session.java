@@ -9,6 +9,7 @@ import io.cairn.server.command.Caller;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Fieldsets;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.ScanPosition;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
@@ -633,12 +634,12 @@ public final class Session implements Caller {
     }
 
     @Override
-    public long rememberCursor(int inDb, byte[] lastKey, long from) {
-        return cursors.remember(inDb, lastKey, from);
+    public long rememberCursor(int inDb, ScanPosition position, long from) {
+        return cursors.remember(inDb, position, from);
     }
 
     @Override
-    public byte @Nullable [] recallCursor(int inDb, long cursor) {
+    public @Nullable ScanPosition recallCursor(int inDb, long cursor) {
         return cursors.recall(inDb, cursor);
     }
 }

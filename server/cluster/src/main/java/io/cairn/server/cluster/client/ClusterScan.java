@@ -13,6 +13,7 @@ import io.cairn.server.command.Glob;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.ScanPosition;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -122,19 +123,22 @@ final class ClusterScan {
         while (only == NO_SLOT && end < Topology.SLOTS && Objects.equals(topology.owner(end), owner)) {
             end++;
         }
-        batch.needs().expectRows(Math.min(count, batch.whole().keys(0)));
-        byte[] after = number == 0 ? null : caller.recallCursor(0, number);
+        ScanPosition from = number == 0 ? null : caller.recallCursor(0, number);
+        long size = batch.whole().keys(0);
+        long step = ScanPosition.step(from, count, size);
+        batch.needs().expectRows(Math.min(step, size));
         Parts found = call.parts(0);
         try (KeyWalk keys = KeyWalk.ofDatabase(batch, 0, new byte[0])) {
-            if (after == null || KeySlot.of(after) != slot) {
+            if (from == null || KeySlot.of(from.lastKey()) != slot) {
                 keys.seekToSlot(slot);
             } else {
-                keys.seekAfter(after);
+                keys.seekAfter(from.lastKey());
             }
             byte[] last = new byte[0];
-            for (long left = count; keys.valid() && KeySlot.of(keys.key()) < end; left--) {
+            for (long left = step; keys.valid() && KeySlot.of(keys.key()) < end; left--) {
                 if (left == 0) {
-                    return reply(cursor(caller.rememberCursor(0, last, number), KeySlot.of(last)), found.list());
+                    long next = caller.rememberCursor(0, ScanPosition.after(from, last, step, size), number);
+                    return reply(cursor(next, KeySlot.of(last)), found.list());
                 }
                 last = keys.key();
                 if (matches(batch, last, keys.value())) {

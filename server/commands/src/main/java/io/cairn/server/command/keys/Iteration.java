@@ -13,6 +13,7 @@ import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.ScanPosition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * KEYS, SCAN and RANDOMKEY, which iterate over the keys of a database in a stable order.
  *
  * <p>SCAN resumes after the last key it examined, so a key that exists throughout the scan is returned exactly once,
- * regardless of concurrent inserts and deletes. The cursor is a number that the caller maps to that last key.
+ * regardless of concurrent inserts and deletes. The cursor is a number that the caller maps to a {@link ScanPosition}.
  *
  * <p><i>Immutable.</i>
  */
@@ -87,22 +88,22 @@ final class Iteration {
     static Reply scan(Call call) {
         long cursorNumber = ElementScan.cursor(call, 1);
         Scan scan = parse(call);
-        call.batch()
-                .needs()
-                .expectRows(Math.min(scan.count(), call.batch().whole().keys(call.db())));
-        Caller caller = call.caller();
-        byte[] after = cursorNumber == 0 || caller == null ? null : caller.recallCursor(call.db(), cursorNumber);
         CommandBatch batch = call.batch();
+        Caller caller = call.caller();
+        ScanPosition from = cursorNumber == 0 || caller == null ? null : caller.recallCursor(call.db(), cursorNumber);
+        long size = batch.whole().keys(call.db());
+        long step = ScanPosition.step(from, scan.count(), size);
+        batch.needs().expectRows(Math.min(step, size));
         Parts found = call.parts(0);
         byte[] last = null;
         try (KeyWalk keys = KeyWalk.ofDatabase(
                 batch, call.db(), scan.all() ? new byte[0] : scan.glob().prefix())) {
-            if (after == null) {
+            if (from == null) {
                 keys.seekToFirst();
             } else {
-                keys.seekAfter(after);
+                keys.seekAfter(from.lastKey());
             }
-            for (long left = caller == null ? Long.MAX_VALUE : scan.count(); left > 0 && keys.valid(); left--) {
+            for (long left = caller == null ? Long.MAX_VALUE : step; left > 0 && keys.valid(); left--) {
                 last = keys.key();
                 if (scan.matches(batch, last, keys.value())) {
                     found.add(Reply.bulk(last));
@@ -113,7 +114,9 @@ final class Iteration {
                 last = null;
             }
         }
-        long next = last == null || caller == null ? 0 : caller.rememberCursor(call.db(), last, cursorNumber);
+        long next = last == null || caller == null
+                ? 0
+                : caller.rememberCursor(call.db(), ScanPosition.after(from, last, step, size), cursorNumber);
         return ElementScan.reply(next, found);
     }
 

@@ -16,6 +16,8 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KeyCommandsTest extends CommandScript {
     private static final String SYNTAX = "-ERR syntax error";
@@ -192,6 +194,50 @@ class KeyCommandsTest extends CommandScript {
         found.removeIf(key -> !key.toString().startsWith("$key:"));
         assertEquals(100, found.size());
         assertEquals(100, new HashSet<>(found).size());
+    }
+
+    /** The writer replaces the oldest 30 of 200 keys between two calls, and thus always stays ahead of COUNT. */
+    @Test
+    void aScanOvertakesAWriterOfAscendingKeysWithStepsOfItsSize() {
+        call("MSET first v last v");
+        int next = 10_000;
+        for (; next < 10_200; next++) {
+            call("SET job:" + next + " v");
+        }
+        List<Object> found = new ArrayList<>();
+        String cursor = "0";
+        int calls = 0;
+        do {
+            List<?> reply = (List<?>) call("SCAN " + cursor + " COUNT 5");
+            cursor = ((String) reply.get(0)).substring(1);
+            List<?> keys = (List<?>) reply.get(1);
+            found.addAll(keys);
+            assertTrue(keys.size() <= (++calls <= 200 / 5 ? 5 : 8 * 30), keys.size() + " keys in call " + calls);
+            assertTrue(calls < 200, "the scan does not end");
+            for (int i = 0; i < 30; i++, next++) {
+                call("RENAME job:" + (next - 200) + " job:" + next);
+            }
+        } while (!cursor.equals("0"));
+        assertTrue(found.containsAll(List.of("$first", "$last")));
+        assertEquals(found.size(), new HashSet<>(found).size());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"DEL key:#", "SET more:# v"})
+    void aScanKeepsItsCountWhileTheDatabaseShrinksOrGrows(String change) {
+        for (int i = 100; i < 200; i++) {
+            call("SET key:" + i + " v");
+        }
+        String cursor = "0";
+        int changed = 100;
+        do {
+            List<?> reply = (List<?>) call("SCAN " + cursor + " COUNT 5");
+            cursor = ((String) reply.get(0)).substring(1);
+            assertTrue(((List<?>) reply.get(1)).size() <= 5);
+            for (int i = 0; i < 4; i++) {
+                call(change.replace("#", Integer.toString(changed++)));
+            }
+        } while (!cursor.equals("0"));
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandScript;
 import io.cairn.server.command.Handler;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.ScanPosition;
 import io.cairn.server.differential.Answers;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -347,12 +348,12 @@ class SortedSetCommandsTest extends CommandScript {
         }
 
         @Override
-        public long rememberCursor(int db, byte[] lastKey, long from) {
+        public long rememberCursor(int db, ScanPosition position, long from) {
             throw new IllegalStateException("no keyspace iteration here");
         }
 
         @Override
-        public byte @Nullable [] recallCursor(int db, long cursor) {
+        public @Nullable ScanPosition recallCursor(int db, long cursor) {
             throw new IllegalStateException("no keyspace iteration here");
         }
     }

@@ -164,6 +164,27 @@ final class SlotCommandsIT {
         }
     }
 
+    @Test
+    void scanOvertakesAWriterOfAscendingKeys() throws Exception {
+        try (RunningServer node = RunningServer.clusterNode();
+                RawClient client = node.connect()) {
+            client.call("CLUSTER", "ADDSLOTSRANGE", "0", "16383");
+            await("the node serves", () -> node.cluster().topology().state() == Topology.State.OK);
+            int next = 1000;
+            for (; next < 1010; next++) {
+                client.call("SET", "{job}" + next, "1");
+            }
+            String cursor = "0";
+            do {
+                cursor = client.call("CLUSTERSCAN", cursor, "COUNT", "1").split("\r\n")[2];
+                for (int i = 0; i < 2; i++, next++) {
+                    assertEquals("+OK\r\n", client.call("RENAME", "{job}" + (next - 10), "{job}" + next));
+                }
+                assertTrue(next < 1200, "the scan does not end");
+            } while (!cursor.equals("0"));
+        }
+    }
+
     /** Each part of the cluster is asked of the node that has it. */
     @Test
     void aScanLeadsToTheNextNode() throws Exception {

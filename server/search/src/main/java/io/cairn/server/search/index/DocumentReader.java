@@ -12,6 +12,7 @@ import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
+import io.cairn.server.command.ScanPosition;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Schema;
 import io.cairn.server.search.schema.StoredKey;
@@ -37,12 +38,12 @@ final class DocumentReader {
         }
 
         @Override
-        public long rememberCursor(int db, byte[] lastKey, long from) {
+        public long rememberCursor(int db, ScanPosition position, long from) {
             throw new UnsupportedOperationException("the indexer runs no command");
         }
 
         @Override
-        public byte @Nullable [] recallCursor(int db, long cursor) {
+        public @Nullable ScanPosition recallCursor(int db, long cursor) {
             throw new UnsupportedOperationException("the indexer runs no command");
         }
     };
