@@ -2,6 +2,8 @@ package io.cairn.engine.rows;
 
 import io.cairn.platform.heap.HeapLimit;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A per-thread hook that is called before a large row is read from disk into the heap. The default hook does nothing.
@@ -31,6 +33,35 @@ public final class LargeRows {
     public static void reading(int bytes) {
         if (bytes > THRESHOLD_BYTES) {
             HOOK.get().accept(bytes);
+        }
+    }
+
+    /**
+     * Returns the length of the one row that {@code read} looks up, or -1 if it does not exist. A small row is read and
+     * cached as usual. The read of a large one is abandoned before the copy into the heap.
+     */
+    public static int length(Supplier<byte @Nullable []> read) {
+        LongConsumer outer = ask(bytes -> {
+            throw new MeasuredException((int) bytes);
+        });
+        try {
+            byte[] row = read.get();
+            return row == null ? -1 : row.length;
+        } catch (MeasuredException e) {
+            return e.bytes;
+        } finally {
+            ask(outer);
+        }
+    }
+
+    private static final class MeasuredException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        private final int bytes;
+
+        MeasuredException(int bytes) {
+            super("large row", null, false, false);
+            this.bytes = bytes;
         }
     }
 }

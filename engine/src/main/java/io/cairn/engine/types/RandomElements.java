@@ -10,6 +10,7 @@ import io.cairn.engine.types.element.Element;
 import io.cairn.engine.types.element.ElementCursor;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.MemberSet;
+import io.cairn.engine.types.hash.Hashes;
 import io.cairn.engine.types.spi.MemberType;
 import io.cairn.engine.types.zset.SortedSets;
 import java.util.ArrayList;
@@ -57,21 +58,28 @@ public final class RandomElements {
     private final long size;
     private final long storedSize; // includes expired fields
     private final MemberType type;
+    private final boolean isNamesOnly;
     private final RandomGenerator random;
 
-    private RandomElements(CommandBatch batch, byte[] row, RandomGenerator random) {
+    private RandomElements(CommandBatch batch, byte[] row, boolean isNamesOnly, RandomGenerator random) {
         this.batch = batch;
         this.row = row;
         this.type = (MemberType) DataTypes.of(row);
         this.size = type.visible(batch, row);
         this.storedSize = type.count(row);
+        this.isNamesOnly = isNamesOnly;
         this.random = random;
         batch.rows().endDryRun(); // the command will draw other elements
     }
 
     /** Draws from a value of a {@link MemberType}. {@link SortedSets#scored} returns the scores of a sorted set. */
     public static RandomElements of(CommandBatch batch, byte[] row, RandomGenerator random) {
-        return new RandomElements(batch, row, random);
+        return new RandomElements(batch, row, false, random);
+    }
+
+    /** Draws from a hash for a caller that needs no values. A scan then omits them. */
+    public static RandomElements ofFields(CommandBatch batch, byte[] row, RandomGenerator random) {
+        return new RandomElements(batch, row, true, random);
     }
 
     /** Whether there is nothing to draw, as in a hash whose fields have all expired. */
@@ -169,12 +177,16 @@ public final class RandomElements {
         return weighted >= size / COST && (weighted >= size / COST_IN_MEMORY || drawFromMemory() == null);
     }
 
+    private ElementCursor scan() {
+        return isNamesOnly ? Hashes.names(batch, row) : type.cursor(batch, row);
+    }
+
     private List<Element> all() {
         return selection(size);
     }
 
     private Element at(long index) {
-        try (ElementCursor cursor = type.cursor(batch, row)) {
+        try (ElementCursor cursor = scan()) {
             for (long i = 0; cursor.next(); i++) {
                 if (i == index) {
                     return cursor.element();
@@ -188,7 +200,7 @@ public final class RandomElements {
     private List<Element> selection(long count) {
         HeapReservation heap = batch.needs().gather(count);
         List<Element> kept = new ArrayList<>();
-        try (ElementCursor cursor = type.cursor(batch, row)) {
+        try (ElementCursor cursor = scan()) {
             for (long left = size; kept.size() < count && cursor.next(); left--) {
                 if (random.nextLong(left) < count - kept.size()) {
                     kept.add(reserved(heap, cursor.element()));
@@ -205,7 +217,7 @@ public final class RandomElements {
         long[] indexes = random.longs(count, 0, size).toArray();
         Arrays.sort(indexes);
         List<Element> drawn = new ArrayList<>();
-        try (ElementCursor cursor = type.cursor(batch, row)) {
+        try (ElementCursor cursor = scan()) {
             for (long index = 0; drawn.size() < count && cursor.next(); index++) {
                 while (drawn.size() < count && indexes[drawn.size()] == index) {
                     drawn.add(reserved(heap, cursor.element()));

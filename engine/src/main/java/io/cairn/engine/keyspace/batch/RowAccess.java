@@ -8,6 +8,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.IndexedCursor;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowChanges;
@@ -71,6 +72,16 @@ public final class RowAccess {
         byte[] own = rows.find(family, key);
         byte[] row = own == null && !trash.isUnwritten(family, key) ? access.row(family, key, false) : own;
         return row == RowChanges.DELETED ? null : row;
+    }
+
+    /** The length of a row of ROWS as the batch sees it, or -1. A large row is not copied from disk into the heap. */
+    public int valueBytes(byte[] key) {
+        needs.countRow();
+        byte[] own = rows.find(Family.ROWS, key);
+        if (own != null || trash.isUnwritten(Family.ROWS, key)) {
+            return own == null || own == RowChanges.DELETED ? -1 : own.length;
+        }
+        return LargeRows.length(() -> access.row(Family.ROWS, key, false));
     }
 
     /** Returns the indexes of those ROWS keys whose rows need not be read to know that they differ from a value. */

@@ -11,6 +11,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.Predicate;
 
 /**
  * The layout of large sets and hashes: one row per element, ordered by the element's hash.
@@ -160,6 +161,23 @@ public final class ElementRows {
      * @return the hash at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] meta, long fromHash, long count, ElementVisitor visitor) {
+        return scan(batch, meta, fromHash, count, member -> true, true, visitor);
+    }
+
+    /**
+     * A scan that visits only some of those elements, and reads no other values.
+     *
+     * @param filter selects the elements; it must not use their values
+     * @param withValues whether the visitor uses the values
+     */
+    public static long scan(
+            CommandBatch batch,
+            byte[] meta,
+            long fromHash,
+            long count,
+            Predicate<Element> filter,
+            boolean withValues,
+            ElementVisitor visitor) {
         if (fromHash < 0 || fromHash >= HASHES) {
             return 0;
         }
@@ -172,7 +190,10 @@ public final class ElementRows {
                 if (visited >= count && hash != last) {
                     return hash;
                 }
-                visitor.visit(element(key, cursor.value()));
+                Element member = member(cursor, key);
+                if (filter.test(member)) {
+                    visitor.visit(withValues && !isStub(key) ? element(key, cursor.value()) : member);
+                }
                 last = hash;
             }
         }

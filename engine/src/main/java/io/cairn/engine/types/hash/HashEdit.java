@@ -90,6 +90,12 @@ public final class HashEdit {
         return at < 0 ? null : small.copy(small.valueOf(at));
     }
 
+    /** Returns whether a field exists, also if it has expired. */
+    public boolean contains(byte[] field) {
+        PackedEdit small = packed;
+        return small == null ? batch.rows().valueBytes(ElementRows.key(version, field)) >= 0 : small.find(field) >= 0;
+    }
+
     /** Sets a field and clears its expiry. Returns true if the field is new. */
     public boolean put(byte[] field, byte[] value) {
         return put(field, value, false);
@@ -151,7 +157,7 @@ public final class HashEdit {
 
     private boolean putRow(byte[] field, byte[] value) {
         byte[] rowKey = ElementRows.key(version, field);
-        boolean isNew = batch.rows().get(Family.ROWS, rowKey) == null;
+        boolean isNew = batch.rows().valueBytes(rowKey) < 0;
         if (!isNew) {
             batch.rows().put(Family.ROWS, rowKey, LongMemberKey.value(field, value));
         } else {
@@ -175,7 +181,7 @@ public final class HashEdit {
             updated = true;
         } else {
             byte[] rowKey = ElementRows.key(version, field);
-            if (batch.rows().get(Family.ROWS, rowKey) == null) {
+            if (batch.rows().valueBytes(rowKey) < 0) {
                 return false;
             }
             forgetTime(field);

@@ -12,7 +12,6 @@ import io.cairn.engine.types.element.FieldTimes;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.element.PackedFields;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +71,17 @@ public final class Hashes {
             }
         }
         return null;
+    }
+
+    /** The length of a field's value, or -1 if there is no such field. */
+    public static int valueBytes(CommandBatch batch, byte[] row, byte[] field) {
+        byte[] rowKey = MetaRow.inRows(row) ? ElementRows.key(MetaRow.version(row), field) : null;
+        if (rowKey == null || ElementRows.isStub(rowKey)) { // The row of a long field also holds a part of the field.
+            byte[] value = get(batch, row, field);
+            return value == null ? -1 : value.length;
+        }
+        int bytes = batch.rows().valueBytes(rowKey);
+        return bytes < 0 || isHidden(batch, row, field) ? -1 : bytes;
     }
 
     /** Returns whether an existing field has expired and must be hidden from reads. */
@@ -167,18 +177,29 @@ public final class Hashes {
      * @return the cursor at which to resume, or 0 at the end
      */
     public static long scan(CommandBatch batch, byte[] row, long cursor, long count, ElementVisitor visitor) {
+        return scan(batch, row, cursor, count, field -> true, true, visitor);
+    }
+
+    /** A scan that visits only some of those fields. The filter and {@code withValues} are those of {@link ElementRows#scan}. */
+    public static long scan(
+            CommandBatch batch,
+            byte[] row,
+            long cursor,
+            long count,
+            Predicate<Element> filter,
+            boolean withValues,
+            ElementVisitor visitor) {
         if (MetaRow.inRows(row) && !FieldOrder.isIn(row)) {
-            boolean hides = hides(batch, row);
-            return ElementRows.scan(batch, row, cursor, count, element -> {
-                byte[] field = hides ? Arrays.copyOfRange(element.bytes(), element.start(), element.end()) : null;
-                if (field == null || !isDue(batch, FieldTimes.of(batch, MetaRow.version(row), field))) {
-                    visitor.visit(element);
-                }
-            });
+            Predicate<Element> visible =
+                    hides(batch, row) ? filter.and(field -> !isHidden(batch, row, field.member())) : filter;
+            return ElementRows.scan(batch, row, cursor, count, visible, withValues, visitor);
         }
         try (ElementCursor all = cursor(batch, row)) {
             while (all.next()) {
-                visitor.visit(all.element());
+                Element field = all.element();
+                if (filter.test(field)) {
+                    visitor.visit(field);
+                }
             }
         }
         return 0;

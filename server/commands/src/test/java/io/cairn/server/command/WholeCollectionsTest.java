@@ -1,5 +1,6 @@
 package io.cairn.server.command;
 
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -8,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -15,11 +17,14 @@ import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.differential.Node;
+import io.cairn.testing.Latin1;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -159,6 +164,38 @@ class WholeCollectionsTest extends CommandScript {
         assertEquals(call("ZRANGE copy 0 -1 WITHSCORES"), call("ZRANGE key 0 -1 WITHSCORES"));
     }
 
+    @Test
+    void largeValuesOfAHashAreCopiedOnlyIfTheyAreReturned() {
+        int length = LargeRows.THRESHOLD_BYTES + 1;
+        add("HSET key f# " + "x".repeat(length), 0, 3);
+        assertAll(
+                () -> assertCopies(1, "HGET key f1"),
+                () -> assertCopies(1, "HSCAN key 0 MATCH f1"),
+                () -> assertCopies(0, "HSCAN key 0 NOVALUES"),
+                () -> assertCopies(0, "HRANDFIELD key 2"),
+                () -> assertEquals(1L, assertCopies(0, "HEXISTS key f1")),
+                () -> assertEquals((long) length, assertCopies(0, "HSTRLEN key f1")),
+                () -> assertEquals(List.of(-1L, -2L), assertCopies(0, "HTTL key FIELDS 2 f1 none")),
+                () -> assertEquals(List.of(1L), assertCopies(0, "HEXPIRE key 100 FIELDS 1 f1")),
+                () -> assertEquals(List.of(1L), assertCopies(0, "HPERSIST key FIELDS 1 f1")),
+                () -> assertEquals(0L, assertCopies(0, "HSETNX key f1 v")),
+                () -> assertEquals(0L, assertCopies(0, "HSET key f1 v")),
+                () -> assertEquals(1L, assertCopies(0, "HDEL key f2")));
+    }
+
+    /** Runs a command, checks how many large rows it copies from RocksDB to the heap, and returns its reply. */
+    private Object assertCopies(int expected, String command) {
+        AtomicInteger copies = new AtomicInteger();
+        LongConsumer outer = LargeRows.ask(bytes -> copies.incrementAndGet());
+        try {
+            Object reply = call(command);
+            assertEquals(expected, copies.get(), command);
+            return reply;
+        } finally {
+            LargeRows.ask(outer);
+        }
+    }
+
     private long blocksRead() {
         return store.stats().get("block_cache_hits") + store.stats().get("block_cache_misses");
     }
@@ -168,7 +205,7 @@ class WholeCollectionsTest extends CommandScript {
         CommittableBatch batch = node.batch();
         byte[] key = {'k'};
         batch.tryLock(0, key);
-        Strings.set(batch, 0, key, new byte[100 * Strings.CHUNK_BYTES], MetaRow.NO_EXPIRY);
+        Strings.set(batch, 0, key, Latin1.bytes("x".repeat(100 * Strings.CHUNK_BYTES)), MetaRow.NO_EXPIRY);
         batch.set(0, key, null);
         node.commit();
         try (RowCursor rows = store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {

@@ -265,7 +265,7 @@ final class FieldExpiry {
 
     /** Whether the hash has the field, and it has not expired. */
     static boolean isVisible(Call call, HashEdit hash, byte[] field) {
-        if (hash.get(field) == null) {
+        if (!hash.contains(field)) {
             return false;
         }
         long dueMillis = hash.expiry(field);
@@ -321,7 +321,7 @@ final class FieldExpiry {
         List<Reply> replies = new ArrayList<>(fields.size());
         long from = absolute ? 0 : call.batch().nowMillis();
         for (byte[] field : fields) {
-            if (row == null || Hashes.get(call.batch(), row, field) == null) {
+            if (row == null || Hashes.valueBytes(call.batch(), row, field) < 0) {
                 replies.add(NO_FIELD);
                 continue;
             }

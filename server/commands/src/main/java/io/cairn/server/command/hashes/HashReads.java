@@ -15,6 +15,7 @@ import io.cairn.server.command.Reply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 
 /**
  * The commands that read hashes.
@@ -45,7 +46,7 @@ final class HashReads {
 
     static Reply hexists(Call call) {
         byte[] row = call.read(1, ValueType.HASH);
-        return Reply.integer(row != null && Hashes.get(call.batch(), row, call.arg(2)) != null);
+        return Reply.integer(row != null && Hashes.valueBytes(call.batch(), row, call.arg(2)) >= 0);
     }
 
     static Reply hlen(Call call) {
@@ -55,8 +56,7 @@ final class HashReads {
 
     static Reply hstrlen(Call call) {
         byte[] row = call.read(1, ValueType.HASH);
-        byte[] value = row == null ? null : Hashes.get(call.batch(), row, call.arg(2));
-        return Reply.integer(value == null ? 0 : value.length);
+        return Reply.integer(row == null ? 0 : Math.max(0, Hashes.valueBytes(call.batch(), row, call.arg(2))));
     }
 
     static Reply hgetall(Call call) {
@@ -100,12 +100,11 @@ final class HashReads {
         }
         ElementScan scan = ElementScan.options(call, 3, "novalues");
         Parts found = call.parts(0);
-        long next = Hashes.scan(call.batch(), row, cursor, scan.count(), element -> {
-            if (scan.matchesAll() || scan.matches(element.member())) {
-                found.add(field(element));
-                if (!scan.namesOnly()) {
-                    found.add(value(element));
-                }
+        Predicate<Element> matches = element -> scan.matchesAll() || scan.matches(element.member());
+        long next = Hashes.scan(call.batch(), row, cursor, scan.count(), matches, !scan.namesOnly(), element -> {
+            found.add(field(element));
+            if (!scan.namesOnly()) {
+                found.add(value(element));
             }
         });
         return ElementScan.reply(next, found);
@@ -117,7 +116,7 @@ final class HashReads {
             if (row == null) {
                 return Reply.NULL;
             }
-            RandomElements sample = RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
+            RandomElements sample = sample(call, row, false);
             return sample.isEmpty() ? Reply.NULL : field(sample.one());
         }
         long count = Draws.count(call, 2);
@@ -132,12 +131,18 @@ final class HashReads {
         if (row == null || count == 0) {
             return Reply.EMPTY_ARRAY;
         }
-        RandomElements sample = RandomElements.of(call.batch(), row, ThreadLocalRandom.current());
+        RandomElements sample = sample(call, row, withValues);
         if (sample.isEmpty()) {
             return Reply.EMPTY_ARRAY;
         }
         List<Element> drawn = count > 0 ? sample.distinct(count) : sample.repeated(Draws.repeats(count));
         return Reply.array(shape(drawn, withValues, call.isResp3()));
+    }
+
+    private static RandomElements sample(Call call, byte[] row, boolean withValues) {
+        return withValues
+                ? RandomElements.of(call.batch(), row, ThreadLocalRandom.current())
+                : RandomElements.ofFields(call.batch(), row, ThreadLocalRandom.current());
     }
 
     /** With values, RESP2 alternates fields and values, and RESP3 has one nested array per field. */

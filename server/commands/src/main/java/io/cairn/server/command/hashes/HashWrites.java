@@ -51,7 +51,7 @@ final class HashWrites {
     static Reply hsetnx(Call call) {
         HashEdit hash = HashCalls.edit(call);
         deleteIfExpired(call, hash);
-        if (hash.get(call.arg(2)) != null) {
+        if (hash.contains(call.arg(2))) {
             return Reply.ZERO;
         }
         hash.put(call.arg(2), call.arg(3));
