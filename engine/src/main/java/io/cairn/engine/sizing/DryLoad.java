@@ -112,9 +112,9 @@ public final class DryLoad {
             listener.nameTooLong(db, name);
         } else if (row != null) {
             ValueType type = MetaRow.type(row);
-            boolean isString = type == ValueType.STRING;
-            listener.loaded(
-                    new Key(db, name, type, expires, DataTypes.count(row), bytes, isString ? bytes : largestBytes));
+            // A sparse string is longer than its rows.
+            long largest = type == ValueType.STRING ? Math.max(bytes, DataTypes.bytes(row)) : largestBytes;
+            listener.loaded(new Key(db, name, type, expires, DataTypes.count(row), bytes, largest));
         }
         metaRow = null;
         bytes = 0;

@@ -65,6 +65,11 @@ public final class DataTypes {
         return of(row).count(row);
     }
 
+    /** See {@link DataType#bytes}. */
+    public static long bytes(byte[] row) {
+        return of(row).bytes(row);
+    }
+
     /** Sends a key's value to the sink. */
     public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         of(row).drain(db, key, row, view, sink);

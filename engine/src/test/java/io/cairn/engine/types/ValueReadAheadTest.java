@@ -73,7 +73,7 @@ final class ValueReadAheadTest {
         ValueType type = List.of(ValueType.STRING, ValueType.LIST, ValueType.SET, ValueType.ZSET, ValueType.HASH)
                 .get(random.nextInt(5));
         if (type == ValueType.STRING) {
-            loader.string(0, key, -1, new byte[1 << random.nextInt(19)]);
+            loader.string(0, key, -1, "x".repeat(1 << random.nextInt(19)).getBytes(UTF_8));
             return;
         }
         int count = 1 + random.nextInt(60);

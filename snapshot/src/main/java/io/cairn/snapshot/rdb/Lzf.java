@@ -1,6 +1,9 @@
 package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.rows.LargeRows;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Arrays;
 
 /**
@@ -21,6 +24,7 @@ final class Lzf {
     private static final int MAX_COPY = 264;
     private static final int MIN_COPY = 3;
     private static final int HASH_BITS = 13;
+    private static final int BLOCK_BYTES = 128 << 10;
 
     /** The last position of each three-byte hash, plus {@link #base}. Entries below the base are from earlier calls. */
     private final int[] seen = new int[1 << HASH_BITS];
@@ -39,6 +43,31 @@ final class Lzf {
         int length = compressFrom(base, input, output, Math.min(limit, output.length));
         base += input.length;
         return length;
+    }
+
+    /** Receives the first {@code count} bytes of an array that is then reused. */
+    interface BlockOutput {
+        void write(byte[] block, int count) throws IOException;
+    }
+
+    /**
+     * Compresses {@code length} bytes in independent blocks, which together are one LZF stream. Returns the compressed
+     * length, which may be greater.
+     */
+    long compress(InputStream input, int length, BlockOutput output) throws IOException {
+        byte[] block = new byte[BLOCK_BYTES];
+        byte[] compressed = new byte[BLOCK_BYTES + BLOCK_BYTES / MAX_LITERALS + 1]; // enough for only literals
+        long total = 0;
+        for (int left = length; left > 0; left -= block.length) {
+            block = left < block.length ? new byte[left] : block;
+            if (input.readNBytes(block, 0, block.length) < block.length) {
+                throw new EOFException("string is shorter than its declared length");
+            }
+            int count = compress(block, compressed, compressed.length);
+            output.write(compressed, count);
+            total += count;
+        }
+        return total;
     }
 
     private int compressFrom(int start, byte[] input, byte[] output, int limit) {

@@ -167,11 +167,32 @@ public final class RdbWriter implements EntrySink {
         text(value);
     }
 
-    /** The value is not compressed, because its compressed length would have to be written first. */
+    /**
+     * The compressed length precedes the data, so the value is compressed twice instead of being buffered. It is not
+     * compressed if its stream cannot be reset.
+     */
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         key(db, key, expireAtMillis, RdbCodes.TYPE_STRING);
-        plainText(length, value);
+        if (lzf == null || !value.markSupported() || !writeCompressed(lzf, length, value)) {
+            plainText(length, value);
+        }
+    }
+
+    private boolean writeCompressed(Lzf compressor, int length, InputStream value) throws IOException {
+        value.mark(length);
+        long compressedBytes = compressor.compress(value, length, (block, count) -> {});
+        value.reset();
+        if (compressedBytes > length - MIN_SAVED) {
+            return false;
+        }
+        code(0xC0 | RdbCodes.STRING_LZF);
+        length(compressedBytes);
+        length(length);
+        if (compressor.compress(value, length, this::raw) != compressedBytes) {
+            throw new IOException("string changed while it was written");
+        }
+        return true;
     }
 
     private void plainText(long length, InputStream value) throws IOException {

@@ -16,10 +16,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RdbWriterTest {
     private static final byte[] X = {'x'};
@@ -181,5 +185,30 @@ class RdbWriterTest {
                 assertTrue(e.toString().contains("member\\x205"), e.toString());
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 20000", "300000, 330000", "1000001, 1000040"})
+    void compressesALongStringIfThatSavesSpace(int randomBytes, int maxBytes) throws IOException {
+        byte[] noise = new byte[randomBytes];
+        new Random(1).nextBytes(noise);
+        byte[] value = Arrays.copyOf(noise, 1_000_001);
+        RdbWriter file = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.FILE);
+        file.header(new RdbHeader(0, 0, null));
+        long headerBytes = file.writtenBytes();
+        file.longString(0, X, -1, value.length, new ByteArrayInputStream(value));
+        file.finish();
+
+        assertTrue(bytes.size() - headerBytes <= maxBytes, bytes.size() + " bytes");
+        List<byte[]> read = new ArrayList<>();
+        EntrySink sink = new EntrySink.Discarding() {
+            @Override
+            public void string(int db, byte[] key, long expireAtMillis, byte[] loaded) {
+                read.add(loaded);
+            }
+        };
+        new RdbReader(RdbInput.from(ByteBuffer.wrap(bytes.toByteArray())), RdbReadOptions.DEFAULT)
+                .read(sink, RdbEvents.NONE);
+        assertArrayEquals(value, read.get(0));
     }
 }

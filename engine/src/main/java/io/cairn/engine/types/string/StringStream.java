@@ -6,7 +6,8 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Reads a chunked string with only one chunk on the heap at a time. Ranges without a chunk read as zeros.
+ * Reads a chunked string with only one chunk on the heap at a time. Ranges without a chunk read as zeros. It
+ * supports {@link #reset} at any distance, by reading the chunks again.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -14,6 +15,7 @@ final class StringStream extends InputStream {
     private final RowCursor chunks;
     private final long length;
     private long position;
+    private long marked;
     private byte[] chunk = {};
     private long chunkStart = -1;
 
@@ -59,5 +61,22 @@ final class StringStream extends InputStream {
         }
         position += count;
         return count;
+    }
+
+    @Override
+    public boolean markSupported() {
+        return true;
+    }
+
+    @Override
+    public void mark(int readLimit) {
+        marked = position;
+    }
+
+    @Override
+    public void reset() {
+        position = marked;
+        chunks.seekToFirst();
+        next();
     }
 }

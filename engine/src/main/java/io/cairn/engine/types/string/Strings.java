@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>Integers are big-endian. A chunk may be short or absent, and the missing bytes are zeros, so setting a bit at a
- * large offset costs one row. A value that is set as a whole is chunked above {@value #INLINE_MAX_BYTES} bytes. A value
+ * large offset costs one row. Chunks of zeros are omitted when a value is set, extended or loaded. A value that is set as a whole is chunked above {@value #INLINE_MAX_BYTES} bytes. A value
  * that is partially modified is chunked as soon as it exceeds one chunk. From then on, until it is set as a whole
  * again, a change rewrites only the chunks that it touches.
  *
@@ -138,7 +138,7 @@ public final class Strings {
             byte[] part = source.part(at, (int) Math.min(length - at, COMPOSED_CHUNKS * CHUNK_BYTES));
             for (int from = 0; from < part.length; from += CHUNK_BYTES) {
                 int to = Math.min(part.length, from + CHUNK_BYTES);
-                if (!Arrays.equals(part, from, to, ZERO_CHUNK, 0, to - from)) {
+                if (!isZero(part, from, to)) {
                     batch.rows()
                             .putNew(
                                     Family.ROWS,
@@ -252,7 +252,7 @@ public final class Strings {
         long expireAtMillis = row == null ? MetaRow.NO_EXPIRY : MetaRow.expireAtMillis(row);
         if (row != null && MetaRow.inRows(row)) {
             long version = MetaRow.version(row);
-            writeChunks(batch, version, offset, bytes);
+            writeChunks(batch, version, length(row), offset, bytes);
             if (end > length(row)) {
                 batch.set(db, key, chunkedRow(version, end, expireAtMillis));
             } else {
@@ -280,22 +280,25 @@ public final class Strings {
                     MetaRow.payload(row),
                     (chunkKey, chunk) -> batch.rows().put(Family.ROWS, chunkKey, chunk));
         }
-        writeChunks(batch, version, offset, bytes);
+        writeChunks(batch, version, before, offset, bytes);
         batch.set(db, key, chunkedRow(version, after, expireAtMillis));
     }
 
-    private static void writeChunks(CommandBatch batch, long version, long offset, byte[] bytes) {
+    private static void writeChunks(CommandBatch batch, long version, long oldLength, long offset, byte[] bytes) {
         int done = 0;
         while (done < bytes.length) {
             long index = (offset + done) / CHUNK_BYTES;
             int at = (int) ((offset + done) % CHUNK_BYTES);
             int part = Math.min(bytes.length - done, CHUNK_BYTES - at);
-            byte[] chunkKey = chunkKey(version, index);
-            byte[] before = part == CHUNK_BYTES ? null : batch.rows().get(Family.ROWS, chunkKey);
-            byte[] chunk =
-                    before == null ? new byte[at + part] : Arrays.copyOf(before, Math.max(before.length, at + part));
-            System.arraycopy(bytes, done, chunk, at, part);
-            batch.rows().put(Family.ROWS, chunkKey, chunk);
+            if (offset + done < oldLength || !isZero(bytes, done, done + part)) {
+                byte[] chunkKey = chunkKey(version, index);
+                byte[] before = part == CHUNK_BYTES ? null : batch.rows().get(Family.ROWS, chunkKey);
+                byte[] chunk = before == null
+                        ? new byte[at + part]
+                        : Arrays.copyOf(before, Math.max(before.length, at + part));
+                System.arraycopy(bytes, done, chunk, at, part);
+                batch.rows().put(Family.ROWS, chunkKey, chunk);
+            }
             done += part;
         }
     }
@@ -333,7 +336,7 @@ public final class Strings {
         return chunkedRow(version, value.length, expireAtMillis);
     }
 
-    /** Bulk-loads a string that is read in parts, passing each chunk and its key to {@code chunks}. */
+    /** Bulk-loads a string that is read in parts, passing each stored chunk and its key to {@code chunks}. */
     public static byte[] load(
             long version, int length, InputStream value, long expireAtMillis, BiConsumer<byte[], byte[]> chunks)
             throws IOException {
@@ -342,7 +345,9 @@ public final class Strings {
             if (chunk.length < Math.min(CHUNK_BYTES, length - from)) {
                 throw new EOFException("string is shorter than its declared length");
             }
-            chunks.accept(chunkKey(version, from / CHUNK_BYTES), chunk);
+            if (!isZero(chunk, 0, chunk.length)) {
+                chunks.accept(chunkKey(version, from / CHUNK_BYTES), chunk);
+            }
         }
         return chunkedRow(version, length, expireAtMillis);
     }
@@ -367,8 +372,15 @@ public final class Strings {
     private static void putChunks(long version, byte[] value, ChunkTarget target) {
         for (int from = 0; from < value.length; from += CHUNK_BYTES) {
             int to = Math.min(value.length, from + CHUNK_BYTES);
-            target.put(chunkKey(version, from / CHUNK_BYTES), Arrays.copyOfRange(value, from, to));
+            if (!isZero(value, from, to)) {
+                target.put(chunkKey(version, from / CHUNK_BYTES), Arrays.copyOfRange(value, from, to));
+            }
         }
+    }
+
+    /** Whether a range of at most one chunk has only zeros. */
+    private static boolean isZero(byte[] bytes, int from, int to) {
+        return Arrays.equals(bytes, from, to, ZERO_CHUNK, 0, to - from);
     }
 
     /** Copies from the chunks under a cursor into {@code range}, which starts at byte {@code from} of the value. */

@@ -23,9 +23,11 @@ import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.Keys;
 import io.cairn.engine.types.Workbench;
 import io.cairn.testing.Seeded;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
@@ -207,6 +209,50 @@ public class StringsModelTest {
     }
 
     @Test
+    void loadsNoChunksOfZeros() throws IOException {
+        byte[] value = new byte[100 * Strings.CHUNK_BYTES + 5];
+        value[7 * Strings.CHUNK_BYTES - 1] = 1;
+        RowStore store = openStore();
+        try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
+            RowBatch rows = store.newBatch();
+            byte[] whole = Strings.load(rows, () -> 1000, EXPIRY, value);
+            byte[] streamed = Strings.load(
+                    1001,
+                    value.length,
+                    new ByteArrayInputStream(value),
+                    EXPIRY,
+                    (key, chunk) -> rows.put(Family.ROWS, key, chunk));
+            store.write(rows);
+            for (byte[] row : List.of(whole, streamed)) {
+                assertEquals(1, chunks(store, MetaRow.version(row)));
+                assertArrayEquals(value, Strings.value(bench.batch, row));
+            }
+        }
+    }
+
+    /** A slot migration and MIGRATE transfer a bitmap with SET and APPEND. */
+    @Test
+    void setsAndAppendsNoChunksOfZeros() throws IOException {
+        byte[] part = new byte[20 * Strings.CHUNK_BYTES + 5];
+        part[3 * Strings.CHUNK_BYTES] = 1;
+        RowStore store = openStore();
+        try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
+            byte[] key = bytes("sparse");
+            bench.row(key);
+            Strings.set(bench.batch, 0, key, part, MetaRow.NO_EXPIRY);
+            Strings.writeRange(bench.batch, 0, key, bench.row(key), part.length, part);
+            bench.commit();
+            byte[] row = bench.row(key);
+            assertEquals(2, chunks(store, MetaRow.version(row)));
+            assertArrayEquals(part, Strings.readRange(bench.batch, row, 0, part.length));
+            assertArrayEquals(part, Strings.readRange(bench.batch, row, part.length, part.length));
+
+            Strings.writeRange(bench.batch, 0, key, row, 0, new byte[2 * part.length]);
+            assertArrayEquals(new byte[2 * part.length], Strings.value(bench.batch, bench.row(key)));
+        }
+    }
+
+    @Test
     void storesNoChunksForASparseGap() throws IOException {
         RowStore store = openStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
@@ -258,7 +304,7 @@ public class StringsModelTest {
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             byte[] key = bytes("large");
             bench.row(key);
-            Strings.set(bench.batch, 0, key, new byte[10 * Strings.CHUNK_BYTES], MetaRow.NO_EXPIRY);
+            Strings.set(bench.batch, 0, key, bytes("x".repeat(10 * Strings.CHUNK_BYTES)), MetaRow.NO_EXPIRY);
             bench.commit();
             byte[] before = bench.row(key);
             assertNotNull(before);

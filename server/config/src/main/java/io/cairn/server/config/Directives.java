@@ -220,7 +220,7 @@ public final class Directives {
     public static final Directive RDBCOMPRESSION = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdbcompression", "yes")
             .shared()
-            .doc("Whether strings in RDB files are compressed. Strings above 16 MB never are.");
+            .doc("Whether strings in RDB files are compressed.");
     public static final Directive RDBCHECKSUM = WAL_AND_DURABILITY
             .directive(Kind.YES_NO, "rdbchecksum", "yes")
             .fixed()

@@ -2,7 +2,9 @@ package io.cairn.server.differential;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
@@ -11,6 +13,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that Cairn and a real server can RESTORE each other's DUMP payloads, for all types and encodings. */
@@ -31,6 +34,26 @@ final class DumpIT {
             differential.compareReplica(peer);
             copy(peer, node);
             differential.compareReplica(peer);
+        }
+    }
+
+    /** A string of this length is compressed and loaded in parts. */
+    @Test
+    void aLongSparseBitmapHasASmallPayloadThatBothRestore() throws IOException {
+        try (Peer peer = Peer.start();
+                Node node = new Node(new MemoryRowStore(), directory, System::currentTimeMillis, new Random(1))) {
+            String last = Long.toString(8L * EntrySink.LONG_STRING_BYTES + 100);
+            node.call("SETBIT", "bitmap", "1000000", "1");
+            node.call("SETBIT", "bitmap", last, "1");
+            byte[] payload = Latin1.bytes(((String) node.call("DUMP", "bitmap")).substring(1));
+            assertTrue(payload.length < EntrySink.LONG_STRING_BYTES / 50, payload.length + " bytes");
+            for (Subject side : List.of(node, peer)) {
+                assertEquals(
+                        "+OK", side.call(Latin1.bytes("RESTORE"), Latin1.bytes("copy"), Latin1.bytes("0"), payload));
+                assertEquals(2L, side.call("BITCOUNT", "copy"));
+                assertEquals(1L, side.call("GETBIT", "copy", "1000000"));
+                assertEquals(1L, side.call("GETBIT", "copy", last));
+            }
         }
     }
 
