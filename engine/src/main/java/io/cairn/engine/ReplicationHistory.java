@@ -29,7 +29,6 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicationHistory {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationHistory.class);
-    private static final long CHUNK_BYTES = 2 << 20;
 
     private final DataDirectory data;
     private final EngineOptions options;
@@ -132,10 +131,8 @@ final class ReplicationHistory {
 
     /** Applies the rest of the WAL on the calling thread. Returns false if a command cannot be executed. */
     private boolean applyRest(Keyspace keyspace) {
-        try (Replay rest = new Replay(keyspace, control, executor, (offset, isSynced) -> {})) {
-            while (rest.applyChunk(CHUNK_BYTES)) {
-                // Each call applies one chunk.
-            }
+        try (Replay rest = Replay.ofPromotion(control, executor)) {
+            rest.applyRest();
             return true;
         } catch (UnitFailedException e) {
             if (e.isTooLarge()) { // the writes may have been acknowledged, and a larger heap recovers them

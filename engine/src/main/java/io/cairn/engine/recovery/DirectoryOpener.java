@@ -42,7 +42,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class DirectoryOpener {
     private static final Logger LOG = LoggerFactory.getLogger(DirectoryOpener.class);
-    private static final long CHUNK_BYTES = 2 << 20;
 
     private final DataDirectory data;
     private final EngineOptions options;
@@ -151,10 +150,10 @@ public final class DirectoryOpener {
         Wal wal = Wal.require(keyspace.wal());
         wal.verify(from);
 
-        try (Replay replay = new Replay(keyspace, batch, executor, (offset, isSynced) -> {})) {
+        try (Replay replay = Replay.ofRecovery(batch, executor)) {
             while (keyspace.state().offset() < target
-                    && replay.applyChunk(
-                            Math.min(CHUNK_BYTES, target - keyspace.state().offset()))) {
+                    && replay.applyChunk(Math.min(
+                            Replay.CHUNK_BYTES, target - keyspace.state().offset()))) {
                 // Each call applies one chunk.
             }
         } catch (UnitFailedException e) {

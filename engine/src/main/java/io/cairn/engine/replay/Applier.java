@@ -4,13 +4,10 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
-import io.cairn.engine.rows.CorruptStoreException;
-import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.time.Stopwatch;
-import io.cairn.wal.CorruptWalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantLock;
@@ -95,7 +92,6 @@ public final class Applier {
     private static final Logger LOG = LoggerFactory.getLogger(Applier.class);
     private static final long PERIOD_MILLIS = 100;
     private static final long IDLE_MILLIS = 1000; // while this node is a primary
-    private static final long CHUNK_BYTES = 2 << 20;
     private static final int MAX_MEMORY_FAILURES = 10;
 
     // A large write that fails for lack of space is repeated after this many times its duration.
@@ -124,7 +120,7 @@ public final class Applier {
         this.batch = batch;
         this.immediateBatch = new CommittableBatch(context, false);
         this.executor = executor;
-        this.task = context.scheduler().task("applier", this::delayMillis, () -> runOnce(CHUNK_BYTES));
+        this.task = context.scheduler().task("applier", this::delayMillis, () -> runOnce(Replay.CHUNK_BYTES));
     }
 
     /** Replaces the listener. */
@@ -249,7 +245,7 @@ public final class Applier {
             if (context.keyspace() != keyspace || context.primary()) {
                 return true; // the WAL was replaced and its files were deleted
             }
-            if (keyspace.failure() != null || isDiskError(e)) {
+            if (keyspace.failure() != null || Replay.isDiskError(e)) {
                 logDiskError(e.toString());
             } else {
                 LOG.error("failed to apply the WAL", e);
@@ -303,15 +299,6 @@ public final class Applier {
         listener.applied();
     }
 
-    /**
-     * Returns whether a retry may succeed. That is true of I/O errors but not of corruption, which is reported without
-     * an underlying cause or by its own exception type.
-     */
-    private static boolean isDiskError(Throwable e) {
-        return (e instanceof StorageException && e.getCause() != null && !(e instanceof CorruptStoreException))
-                || (e instanceof IOException && !(e instanceof CorruptWalException));
-    }
-
     private void logDiskError(String reason) {
         if (!reason.equals(lastReason)) {
             LOG.warn("disk error while applying the replication stream; will retry reason=\"{}\"", reason);
@@ -319,10 +306,10 @@ public final class Applier {
         lastReason = reason;
     }
 
-    private Replay replay(Keyspace keyspace) throws IOException {
+    private Replay replay(Keyspace keyspace) {
         Replay current = replay;
         if (current == null) {
-            current = new Replay(keyspace, batch, executor, new Control(keyspace));
+            current = Replay.ofApplier(keyspace, batch, executor, new Control(keyspace));
             replay = current;
         }
         return current;

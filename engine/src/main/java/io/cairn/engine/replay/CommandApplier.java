@@ -2,6 +2,8 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.entry.JsonDialect;
 import io.cairn.engine.keyspace.DbKey;
+import io.cairn.engine.keyspace.Mechanism;
+import io.cairn.engine.keyspace.batch.BatchMode;
 import io.cairn.engine.keyspace.batch.BatchTooLargeException;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
@@ -18,6 +20,7 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.Switch;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.wal.WalIdentity;
@@ -42,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A failed unit stops the stream. None of it is applied, everything before it is committed, and
  *       {@link UnitFailedException} reports its position. A replica may instead skip a known command, and is then
  *       recorded as diverged ({@link Divergence}).
+ *   <li>The batch is in streaming mode exactly while a unit executes. Callers never set that mode.
  *   <li>A unit spills the rows that do not fit in the heap. On a replica, one that still does not fit fails in the same
  *       way.
  * </ul>
@@ -80,11 +84,8 @@ public final class CommandApplier {
         }
     }
 
-    private static final int UNITS_PER_COMMIT = 8192;
+    private static final long KEYS_PER_COMMIT = Switch.REPLAY_COMMIT_KEYS.value();
     private static final int BYTES_PER_COMMIT = 2 << 20;
-
-    /** The commit visits the cached row of each key again, and this many are still in the CPU caches by then. */
-    private static final int KEYS_PER_COMMIT = 256;
 
     /** How long a thread that must not block continues with further units. */
     private static final long NONBLOCKING_NANOS = 1_000_000;
@@ -112,7 +113,11 @@ public final class CommandApplier {
     private final LongConsumer onChanges = this::reserveForChanges;
 
     private LongFunction<JsonDialect> dialects;
+    private Mechanism caller = Mechanism.LINK;
+    private long unitsPerCommit = Switch.REPLAY_COMMIT_UNITS.value();
+    private boolean prefetches = Switch.REPLAY_PREFETCH.isOn();
     private @Nullable CommandPrefetcher prefetcher;
+    private @Nullable KeyWindow window;
     private @Nullable CommandLookahead lookahead;
     private @Nullable ReplayHints hints;
     private @Nullable OldRows oldRows;
@@ -152,10 +157,15 @@ public final class CommandApplier {
         return this;
     }
 
+    /** Names the kind of replay, for the {@link ReplayTrace}. */
+    void runsFor(Mechanism kind) {
+        caller = kind;
+    }
+
     /** Uses the hints of a keyspace. The stream must be its WAL. */
     void useHintsOf(Keyspace keyspace) {
         HintLog log = keyspace.hints();
-        hints = log == null ? null : new ReplayHints(keyspace, log, applied);
+        hints = log == null || !Switch.REPLAY_HINTS.isOn() ? null : new ReplayHints(keyspace, log, applied);
         oldRows = log == null ? null : new OldRows(batch.context(), keyspace, log, applied);
         unchangedFrom = applied;
     }
@@ -164,30 +174,51 @@ public final class CommandApplier {
      * Returns the reader from which the caller must get the commands that it passes to {@link #take}. The rows of later
      * commands are then touched in main memory, and prefetched by a {@link KeyWindow} and a {@link CommandPrefetcher} from disk.
      */
-    public CommandLookahead lookAhead(WalCommands reader) {
-        CommandLookahead commands = new CommandLookahead(reader, batch.context(), executor);
-        prefetcher = new CommandPrefetcher(
+    CommandLookahead lookAhead(WalCommands reader) {
+        CommandLookahead commands = read(reader, new CommandLookahead(reader, batch.context(), executor));
+        if (!prefetches) {
+            return commands;
+        }
+        CommandPrefetcher rows = new CommandPrefetcher(
                 batch.context(),
                 executor,
                 commands::upcoming,
                 end -> hints != null && hints.expects(end),
                 oldRows == null ? null : oldRows.from(applied));
-        lookahead = commands;
         KeyWindow keys =
                 new KeyWindow(batch.context(), executor, reader, oldRows == null ? null : oldRows.from(applied));
         commands.beforeGroup(() -> {
-            if (keys.isDue(prefetcher != null && prefetcher.isActive())) {
+            if (keys.isDue(rows.isActive())) {
                 commit(lastMillis); // clients may be waiting for the locks of the batch
                 keys.load(stream.db(), hints != null && hints.areAhead());
             }
         });
+        prefetcher = rows;
+        window = keys;
+        return commands;
+    }
+
+    /** Like {@link #lookAhead}, but nothing is touched or prefetched, and each unit has a batch of its own. */
+    CommandLookahead oneByOne(WalCommands reader) {
+        prefetches = false;
+        unitsPerCommit = 1;
+        return read(reader, new CommandLookahead(reader, batch.context(), executor, 1));
+    }
+
+    private CommandLookahead read(WalCommands reader, CommandLookahead commands) {
         reader.beforeAllocating(this::reserveForCommands);
+        lookahead = commands;
         return commands;
     }
 
     /** Returns the database that the stream has selected. */
     public int db() {
         return stream.db();
+    }
+
+    /** Returns the position after the last unit that has been executed. */
+    long executed() {
+        return applied;
     }
 
     /** Returns the position up to which everything is committed. */
@@ -270,7 +301,7 @@ public final class CommandApplier {
             if (checkId != null) {
                 commit(nowMillis);
                 control.checkMarkerReached(checkId);
-            } else if (units >= UNITS_PER_COMMIT
+            } else if (units >= unitsPerCommit
                     || heap.isReserved()
                     || batch.loadedKeys() >= KEYS_PER_COMMIT
                     || end - committed >= BYTES_PER_COMMIT
@@ -462,33 +493,49 @@ public final class CommandApplier {
     private void execute(long end, CommittableBatch.Mark ofUnit, boolean isExclusiveUnit) {
         batch.mode().streaming(true);
         try {
-            beginUnit(isExclusiveUnit);
-            executeCommands(end, ofUnit);
+            beginUnit();
+            boolean hasOldRows = oldRows != null && !isExclusiveUnit && oldRows.supply(batch, unchangedFrom, applied);
+            executeCommands(end, ofUnit, batch.mode().uses(Mechanism.OLD_ROW, hasOldRows));
             batch.endUnit();
             batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
+            if (Mechanism.ARE_TRACED) {
+                trace(end, isExclusiveUnit);
+            }
         } finally {
             batch.forgetSuppliedValues();
             batch.mode().streaming(false);
         }
     }
 
-    private void beginUnit(boolean isExclusiveUnit) {
+    private void trace(long end, boolean isExclusiveUnit) {
+        BatchMode mode = batch.mode();
+        Keyspace keyspace = batch.context().keyspace();
+        mode.uses(caller, true);
+        mode.uses(Mechanism.TRANSACTION, unit.size() > 1);
+        mode.uses(Mechanism.EXCLUSIVE, isExclusiveUnit);
+        mode.uses(Mechanism.RUN, runNanos != 0);
+        mode.uses(Mechanism.SHARED_BATCH, unchangedFrom > committed);
+        mode.uses(Mechanism.PREFETCH, prefetcher != null && prefetcher.hasPrefetchedAfter(applied));
+        mode.uses(Mechanism.KEY_WINDOW, window != null && window.covers(end));
+        mode.uses(Mechanism.MAXDISK, keyspace.liveSize() != null);
+        mode.uses(Mechanism.MEMORY_ENGINE, keyspace.readPool() == null);
+        ReplayTrace.met(mode.mechanisms());
+    }
+
+    private void beginUnit() {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
         } else if (!batch.context().primary()) {
             batch.needs().limitUnit(UnitHeap.MAX_BYTES, unitBytes, onChanges);
         }
         batch.allowSpill(false); // before old rows load keys, since only a unit that finds the batch empty may spill
-        if (oldRows != null && !isExclusiveUnit) {
-            oldRows.supply(batch, unchangedFrom, applied);
-        }
     }
 
-    private void executeCommands(long end, CommittableBatch.Mark ofUnit) {
+    private void executeCommands(long end, CommittableBatch.Mark ofUnit, boolean hasOldRows) {
         long diskReads = unit.size() > 1 ? DiskReads.ofThread().count() : 0;
         int prefetched = 1;
         for (int i = 0; i < unit.size(); i++) {
-            if (i >= prefetched && DiskReads.ofThread().count() > diskReads) {
+            if (prefetches && i >= prefetched && DiskReads.ofThread().count() > diskReads) {
                 prefetched = prefetchUnit(i);
                 diskReads = DiskReads.ofThread().count();
             }
@@ -497,12 +544,12 @@ public final class CommandApplier {
                 batch.spillIfLarge();
             }
             CommittableBatch.Mark before = unit.size() == 1 ? ofUnit : batch.mark();
-            boolean hasPlaceholder = false; // if the command were skipped, the next one would see it
+            boolean isHinted = hasOldRows; // a hint may be the cause of an error, so only the fallback may skip it
             try {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {
                     batch.mode().replays(dialects.apply(applied));
-                    hasPlaceholder = useHint(command);
+                    isHinted |= batch.mode().uses(Mechanism.HINT, useHint(command));
                     call(command);
                     compareWithPrimary(command.args(), end);
                 } else if (SlotControlRecord.isOfLost(command.args())) {
@@ -515,7 +562,7 @@ public final class CommandApplier {
             } catch (StorageException | WouldBlockException e) {
                 throw e; // the engine's own failure, not the command's
             } catch (UnexecutableException e) {
-                if (!e.isKnown() || !skipsErrors() || hasPlaceholder || !mayBlock) { // a skip is recorded on disk
+                if (!e.isKnown() || !skipsErrors() || isHinted || !mayBlock) { // a skip is recorded on disk
                     throw new UnitFailedException(applied, command.args(), e);
                 }
                 batch.rollback(before);
@@ -549,6 +596,7 @@ public final class CommandApplier {
 
     /** Loads the rows of the unit's next commands after one had to read from disk. Returns the index after them. */
     private int prefetchUnit(int from) {
+        batch.mode().uses(Mechanism.PREFETCH, true);
         int to = Math.min(unit.size(), from + CommandPrefetcher.MAX_COMMANDS);
         unitPrefetcher.loadAll(unit.subList(from, to).stream()
                 .filter(command -> command.hint() == null)

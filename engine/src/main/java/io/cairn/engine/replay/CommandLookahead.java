@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class CommandLookahead {
+final class CommandLookahead {
     private static final int GROUP_COMMANDS = 64;
 
     private record Decoded(byte[][] args, long end) {}
@@ -32,6 +32,7 @@ public final class CommandLookahead {
     private final WalCommands commands;
     private final EngineContext context;
     private final CommandExecutor executor;
+    private final int groupCommands;
     private final RowFetch keys;
     private final ElementFetch elements;
     private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
@@ -41,6 +42,12 @@ public final class CommandLookahead {
 
     /** Creates a reader that consumes {@code commands}, which the caller still has to close. */
     CommandLookahead(WalCommands commands, EngineContext context, CommandExecutor executor) {
+        this(commands, context, executor, GROUP_COMMANDS);
+    }
+
+    /** The same with another size of the groups. Nothing is touched for a group of one command. */
+    CommandLookahead(WalCommands commands, EngineContext context, CommandExecutor executor, int groupCommands) {
+        this.groupCommands = groupCommands;
         this.commands = commands;
         this.context = context;
         this.executor = executor;
@@ -50,7 +57,7 @@ public final class CommandLookahead {
     }
 
     /** Returns the position after the last command that was returned. */
-    public long position() {
+    long position() {
         return position;
     }
 
@@ -77,7 +84,7 @@ public final class CommandLookahead {
      * @throws io.cairn.engine.resp.RequestTooLargeException if the command takes more heap than {@code maxHeapBytes}
      * @throws ProtocolException if the bytes are not a valid command
      */
-    public byte @Nullable [][] next(int db, long maxHeapBytes) throws IOException {
+    byte @Nullable [][] next(int db, long maxHeapBytes) throws IOException {
         isFirstOfGroup = group.isEmpty();
         if (isFirstOfGroup) {
             beforeGroup.run();
@@ -97,7 +104,7 @@ public final class CommandLookahead {
         while (args != null) {
             group.add(new Decoded(args, commands.position()));
             // The applier selects the next database before another group is touched.
-            boolean isLast = group.size() == GROUP_COMMANDS || ControlCommand.of(args) == ControlCommand.SELECT;
+            boolean isLast = group.size() == groupCommands || ControlCommand.of(args) == ControlCommand.SELECT;
             args = isLast ? null : commands.nextBuffered(maxHeapBytes);
         }
     }

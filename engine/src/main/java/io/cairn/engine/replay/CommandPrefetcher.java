@@ -57,6 +57,7 @@ public final class CommandPrefetcher {
     private final AtomicLong creditNanos = new AtomicLong();
     private long creditedNanos = -1; // the part of this thread's read time that has been credited; -1 before first use
     private long windowEnd;
+    private long prefetchedEnd; // of the last command that has been reached and had a prefetch
     private StreamState windowState = new StreamState(0); // at windowEnd
     private long exhaustedEnd; // the end of the last buffer in which no further command could be decoded
 
@@ -102,6 +103,7 @@ public final class CommandPrefetcher {
         }
         for (Started next = window.peek(); next != null && next.end() <= end; next = window.peek()) {
             Prefetch prefetch = next.prefetch();
+            prefetchedEnd = prefetch == null ? prefetchedEnd : next.end();
             if (prefetch != null && !prefetch.isDone()) {
                 return true;
             }
@@ -118,6 +120,11 @@ public final class CommandPrefetcher {
                 prefetch.await();
             }
         }
+    }
+
+    /** Returns whether a command after a position has been reached, and had a prefetch. */
+    boolean hasPrefetchedAfter(long position) {
+        return prefetchedEnd > position;
     }
 
     /** Returns whether the stream has recently waited for the disk. */

@@ -8,6 +8,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.WantedKey;
+import io.cairn.platform.Switch;
 import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -79,6 +80,7 @@ final class KeyWindow {
     private final RowPrefetcher prefetcher;
     private final @Nullable OldRows oldRows;
     private long end = -1;
+    private long loadedEnd = -1; // the same without a pause
     private int maxKeys = 2 * MIN_KEYS;
     private long heapBytes; // of the keys that are being collected
     private boolean wasCold;
@@ -94,9 +96,15 @@ final class KeyWindow {
     /** Returns whether the next window should be loaded at the reader's position. */
     boolean isDue(boolean waitsForDisk) throws IOException {
         return (waitsForDisk || wasCold)
+                && Switch.REPLAY_KEY_WINDOW.isOn()
                 && commands.position() >= end
                 && commands.backlogBytes() >= MIN_BACKLOG_BYTES
                 && prefetcher.hasDisk();
+    }
+
+    /** Returns whether the keys of the command that ends at a position have been loaded. */
+    boolean covers(long commandEnd) {
+        return commandEnd <= loadedEnd;
     }
 
     /**
@@ -113,6 +121,7 @@ final class KeyWindow {
         if (!wasCold) {
             return;
         }
+        loadedEnd = end;
         keys.sort(WantedKey.ORDER);
         long beganNanos = Stopwatch.nanos();
         DiskStore store = keyspace.diskStore();

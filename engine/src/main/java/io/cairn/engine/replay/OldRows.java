@@ -104,19 +104,22 @@ final class OldRows {
      * Gives the batch the values for the unit that begins at {@code start}, which has its locks and has not run yet.
      *
      * @param unchangedFrom the position since which no command has run
+     * @return whether the batch has got any
      */
-    void supply(CommittableBatch batch, long unchangedFrom, long start) {
+    boolean supply(CommittableBatch batch, long unchangedFrom, long start) {
         advance(unchangedFrom, start);
+        boolean hasSupplied = false;
         for (int i = 0; currentPosition >= unchangedFrom && i < current.size() && isEnabled(); i++) {
             OldRow old = current.get(i);
             byte[] row = old.copy();
             if (old.db() < batch.databases() && OldRow.isEligible(old.key(), row) && batch.holds(old.db(), old.key())) {
-                supply(batch, old, row);
+                hasSupplied |= supply(batch, old, row);
             }
         }
+        return hasSupplied && isEnabled();
     }
 
-    private void supply(CommittableBatch batch, OldRow old, byte[] row) {
+    private boolean supply(CommittableBatch batch, OldRow old, byte[] row) {
         byte[] own = batch.writeHead(old.db(), old.key());
         OldRow.Verdict verdict = OldRow.compare(row, own);
         if (verdict == OldRow.Verdict.SAME && own != null && SplitRow.isHead(own)) {
@@ -125,11 +128,13 @@ final class OldRows {
             } else {
                 batch.supplyValue(old.db(), old.key(), row);
                 hints.oldRows().countUse();
+                return true;
             }
         }
         if (verdict == OldRow.Verdict.CONTRADICTION) {
             batch.forgetSuppliedValues();
             hints.contradicted(old.position());
         }
+        return false;
     }
 }

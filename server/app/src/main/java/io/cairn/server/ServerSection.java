@@ -150,6 +150,7 @@ final class ServerSection {
                         .add(
                                 "wal_old_rows_used",
                                 hints == null ? 0 : hints.oldRows().used())
+                        .add("wal_replay_fallbacks", engine.keyspace().replayFallbacks())
                         .add("wal_failed", wal.failure() == null ? 0 : 1);
             }
             Refusal refusal = error == null ? null : Refusal.of(error);

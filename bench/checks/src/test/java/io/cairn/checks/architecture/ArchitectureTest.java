@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.Location;
+import io.cairn.engine.keyspace.batch.BatchMode;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
@@ -24,6 +25,8 @@ import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
 import io.cairn.engine.keyspace.state.Commit;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.replay.CommandApplier;
+import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import java.nio.file.CopyOption;
@@ -573,6 +576,22 @@ class ArchitectureTest {
                 .dependOnClassesThat()
                 .belongToAnyOf(KeyspaceLock.class, Stripes.class, StripeQueue.class, Commit.class)
                 .because("all other code locks and commits through a batch")
+                .check(CLASSES);
+    }
+
+    /** A slot import executes another node's commands as its own writes, in batches that never leave that mode. */
+    @Test
+    void replayGetsItsModeInOnePlace() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages("io.cairn.server.cluster.moves", "io.cairn.bench.micro")
+                .and()
+                .doNotBelongToAnyOf(CommandApplier.class)
+                .should()
+                .callMethod(BatchMode.class, "streaming", boolean.class)
+                .orShould()
+                .callMethod(CommandExecutor.class, "execute", CommandBatch.class, int.class, byte[][].class)
+                .because("a caller that forgets streaming mode lets keys expire that its primary has kept")
                 .check(CLASSES);
     }
 

@@ -3,7 +3,10 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.entry.JsonDialect;
 import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.engine.keyspace.MetaRow;
+import java.util.EnumSet;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BatchMode {
     private final EngineContext context;
+    private final Set<Mechanism> mechanisms = EnumSet.noneOf(Mechanism.class);
     private long nowMillis;
     private boolean followsClock;
     private boolean isClockStale; // the clock is read when the time is first needed
@@ -94,7 +98,26 @@ public final class BatchMode {
     /** Whether a key has expired, and is therefore invisible to commands. */
     boolean isHidden(byte[] row) {
         long expireAtMillis = MetaRow.expireAtMillis(row);
-        return expireAtMillis != MetaRow.NO_EXPIRY && expireAtMillis <= expiryClockMillis();
+        if (expireAtMillis == MetaRow.NO_EXPIRY) {
+            return false;
+        }
+        if (Mechanism.ARE_TRACED && expireAtMillis <= context.clock().wallMillis()) {
+            uses(Mechanism.PAST_TTL, true);
+        }
+        return expireAtMillis <= expiryClockMillis();
+    }
+
+    /** Notes whether a mechanism takes part in the replayed unit, and returns {@code isUsed}. */
+    public boolean uses(Mechanism mechanism, boolean isUsed) {
+        if (Mechanism.ARE_TRACED && isUsed && stream) {
+            mechanisms.add(mechanism);
+        }
+        return isUsed;
+    }
+
+    /** Returns the mechanisms that were noted since streaming mode was last set. */
+    public Set<Mechanism> mechanisms() {
+        return mechanisms;
     }
 
     long nowMillis() {
@@ -110,6 +133,9 @@ public final class BatchMode {
      */
     public void streaming(boolean applying) {
         stream = applying;
+        if (Mechanism.ARE_TRACED) {
+            mechanisms.clear();
+        }
     }
 
     /** Returns the dialect of JSON commands. A slot import has that of release 1.1, like the WAL of any primary. */

@@ -8,6 +8,7 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.Switch;
 import io.cairn.platform.heap.HeapLimit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class BatchSpill {
-    /** Tests set this property, so that every batch with more bytes of changes spills, at the latest in its commit. */
-    static final long FORCED_BYTES = Long.getLong("cairn.spill.bytes", Long.MAX_VALUE);
+    static final long FORCED_BYTES = Switch.SPILL_BYTES.value();
 
     private static final long UNSPILLED_BYTES = HeapLimit.UNSPILLED_ROWS.bytes();
 

@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
+import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.hint.OldRow;
@@ -233,6 +234,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         long eventBytes = events.heapBytes(); // they cannot spill
         long bytes = needs.uncommittedBytes() - eventBytes;
         if (spill.isDue(bytes, needs.limitOfChanges() - eventBytes)) {
+            mode.uses(Mechanism.SPILL, true);
             needs.spilled(spill.spill(bytes) + eventBytes);
         }
     }
@@ -430,7 +432,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         if (isDryRun() || (mode.isStreaming() && !(current().store() instanceof DiskStore))) {
             return false;
         }
-        return context.updateRates.updated(KeyHash.of(namespace(db, key), key), nowMillis()) && !needs.isFull();
+        boolean isHot = context.updateRates.updated(KeyHash.of(namespace(db, key), key), nowMillis());
+        return mode.uses(Mechanism.UNPACKING, isHot && !needs.isFull());
     }
 
     /** Counts a read that would need a cursor if the collection were in rows, which is a reason to keep it packed. */

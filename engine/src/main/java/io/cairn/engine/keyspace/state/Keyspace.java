@@ -14,6 +14,7 @@ import io.cairn.wal.NoWal;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +75,7 @@ public final class Keyspace implements AutoCloseable {
     private volatile @Nullable AppliedBound appliedBound;
     private final OldestDeliveries oldestDeliveries = new OldestDeliveries();
     private final SpilledWrites spilledWrites = new SpilledWrites();
+    private final LongAdder replayFallbacks = new LongAdder();
 
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
@@ -160,6 +162,16 @@ public final class Keyspace implements AutoCloseable {
     public boolean trustsHints() {
         HintLog log = hints;
         return log != null && !log.isContradicted() && divergence.first() == null;
+    }
+
+    /** Counts a replay that has succeeded only without its optimizations. */
+    public void countReplayFallback() {
+        replayFallbacks.increment();
+    }
+
+    /** Returns how often {@link #countReplayFallback} has been called. */
+    public long replayFallbacks() {
+        return replayFallbacks.sum();
     }
 
     /** Returns whether commits should record hints, which save no reads if all rows are cached. */

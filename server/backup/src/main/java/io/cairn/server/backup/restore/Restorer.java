@@ -5,14 +5,12 @@ import static io.cairn.server.command.TextBytes.ascii;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.replay.CommandApplier;
-import io.cairn.engine.replay.CommandLookahead;
+import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
-import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -23,7 +21,6 @@ import io.cairn.server.backup.archive.ArchivedDataFiles;
 import io.cairn.server.backup.archive.ArchivedSettings;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.CorruptBackupException;
-import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.storage.Prefetcher;
 import io.cairn.server.config.GroupDirectives;
@@ -259,33 +256,17 @@ public final class Restorer {
 
     private void run(DirectoryRestore restore, RestorePlan plan) throws IOException {
         AppliedState state = restore.context().keyspace().state();
-        long from = state.offset();
-        DialectHistory dialects = DialectHistory.NONE;
-        for (LogPart part : plan.parts()) {
-            dialects = dialects.continuedAs(part.dialects(), part.from());
-        }
-        CommandApplier applier = applier(restore, from, state.streamDb()).withDialects(dialects::at);
-        long now = 0;
-        ArchivedLog log = new ArchivedLog(plan.parts(), from, plan.position());
-        try (WalCommands reader = new WalCommands(log)) {
-            CommandLookahead commands = applier.lookAhead(reader);
-            byte[][] args;
-            while ((args = commands.next(applier.db(), Long.MAX_VALUE)) != null) {
-                now = log.millisAt(commands.position());
-                applier.take(args, commands.position(), now);
-                collect(restore, plan, commands.position());
+        try (CommittableBatch batch = new CommittableBatch(restore.context(), true);
+                Replay replay = Replay.ofRestore(new PlannedLog(plan), batch, FileCommands.ofLog(renamedCommands))) {
+            for (boolean hasMore = true; hasMore; ) {
+                hasMore = replay.applyChunk(Replay.CHUNK_BYTES);
+                collect(restore, plan, state.offset());
             }
-            if (applier.isWithinUnit()) {
-                throw new ProtocolException("the WAL ends within a transaction");
-            }
-            applier.commit(now);
         } catch (UnitFailedException e) {
             throw new IOException(
                     "WAL offset " + e.position() + ": command " + e.command() + " failed: " + e.getMessage(), e);
         } catch (ProtocolException e) {
-            throw new IOException("WAL offset " + applier.committed() + ": " + e.getMessage(), e);
-        } finally {
-            applier.abandon();
+            throw new IOException("WAL offset " + state.offset() + ": " + e.getMessage(), e);
         }
     }
 
