@@ -15,6 +15,7 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -56,6 +57,10 @@ class LayoutIT {
             });
             repeat(client, keys, i -> new Object[] {"HDEL", "h" + i, "draft"});
             Await.awaitInSync(primary::info, replica.startAsReplicaOf(primary)::info); // the full resync packs them
+            for (String key : List.of("h0", "h" + (keys - 1))) { // a long hash and a short one
+                assertTrue(primary.reply("DEBUG", "OBJECT", key).endsWith(" in_rows:1"), key + " is in rows");
+                assertTrue(replica.reply("DEBUG", "OBJECT", key).endsWith(" in_rows:0"), key + " is packed");
+            }
             incrementAll(client, keys);
         }
         Await.awaitInSync(primary::info, replica::info);
