@@ -2,6 +2,7 @@ package io.cairn.server.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.server.session.ClientConnection;
 import io.cairn.server.session.Session;
@@ -16,10 +17,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what happens to pending requests when their client stops sending. */
 final class HalfCloseIT {
+    private static RunningServer start(String transport) throws IOException {
+        if (transport.equals("io_uring")) {
+            Throwable cause = Transport.IO_URING.unavailability();
+            assumeTrue(cause == null, () -> "io_uring is not available: " + cause);
+        }
+        return RunningServer.inMemory("--io-transport", transport);
+    }
+
     @ParameterizedTest
-    @ValueSource(strings = {"epoll", "nio"})
+    @ValueSource(strings = {"epoll", "nio", "io_uring"})
     void requestsAreAnsweredAfterAHalfClose(String transport) throws IOException {
-        try (RunningServer server = RunningServer.inMemory("--io-transport", transport)) {
+        try (RunningServer server = start(transport)) {
             for (int i = 0; i < 100; i++) {
                 try (RawClient wire = server.connect()) {
                     wire.send("PING\r\nSET a " + i + "\r\nGET a\r\n*1\r\n$4\r\nPI");
@@ -30,9 +39,9 @@ final class HalfCloseIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"epoll", "nio"})
+    @ValueSource(strings = {"epoll", "nio", "io_uring"})
     void largeRepliesAreDeliveredAfterAHalfClose(String transport) throws IOException {
-        try (RunningServer server = RunningServer.inMemory("--io-transport", transport);
+        try (RunningServer server = start(transport);
                 RawClient other = server.connect()) {
             String value = "x".repeat(1 << 20);
             assertEquals("+OK\r\n", other.call("SET", "a", value));
