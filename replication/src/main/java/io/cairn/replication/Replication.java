@@ -7,6 +7,7 @@ import io.cairn.engine.replay.Applier;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.primary.ApplyThrottle;
+import io.cairn.replication.primary.PsyncAdmission;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
@@ -58,6 +59,7 @@ public final class Replication {
 
     private final Engine engine;
     private final ReplicaFeeds feeds;
+    private final PsyncAdmission psync;
     private final LinkContext context;
     private final ObjIntConsumer<String> primaryChanged;
 
@@ -85,12 +87,14 @@ public final class Replication {
     public Replication(
             Engine engine,
             ReplicaFeeds feeds,
+            PsyncAdmission psync,
             LinkContext context,
             Supplier<QuorumSettings> settings,
             BooleanSupplier isManaged,
             ObjIntConsumer<String> primaryChanged) {
         this.engine = engine;
         this.feeds = feeds;
+        this.psync = psync;
         this.context = context;
         this.settings = settings;
         this.primaryChanged = primaryChanged;
@@ -190,6 +194,11 @@ public final class Replication {
     /** The replicas of this node. */
     public ReplicaFeeds feeds() {
         return feeds;
+    }
+
+    /** Admits new replicas to {@link #feeds}. */
+    public PsyncAdmission psync() {
+        return psync;
     }
 
     /**

@@ -192,10 +192,11 @@ class ReplicaFeedTest {
                 change.of(damaged);
             }
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer peer = new Peer();
             peer.writable = true;
             String id = engine.identity().id();
-            ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE, id, 1);
+            ReplicaFeed feed = psync.accept(peer, ReplicaHello.NONE, id, 1);
             assertNotNull(feed);
             peer.runUntil(() -> feed.state() == ReplicaFeed.State.CLOSED);
             assertTrue(peer.closed);
@@ -203,9 +204,9 @@ class ReplicaFeedTest {
 
             Peer again = new Peer();
             again.writable = true;
-            ReplicaFeed full = feeds.accept(again, ReplicaHello.NONE, id, 1);
+            ReplicaFeed full = psync.accept(again, ReplicaHello.NONE, id, 1);
             assertNotNull(full);
-            assertEquals(1, feeds.decisions(Resync.Reason.DAMAGED));
+            assertEquals(1, psync.decisions(Resync.Reason.DAMAGED));
             again.runUntil(() -> full.state() == ReplicaFeed.State.ONLINE);
             feeds.dropAll("the test ends");
         }
@@ -217,9 +218,9 @@ class ReplicaFeedTest {
         batch.commit();
     }
 
-    private static ReplicaFeed begin(ReplicaFeeds feeds, Peer peer) {
+    private static ReplicaFeed begin(PsyncAdmission psync, Peer peer) {
         peer.writable = true;
-        ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE.withCapability("eof"), "?", -1);
+        ReplicaFeed feed = psync.accept(peer, ReplicaHello.NONE.withCapability("eof"), "?", -1);
         assertNotNull(feed, peer.sent::toString);
         peer.runUntil(() -> feed.state() == ReplicaFeed.State.WAIT_ACK);
         return feed;
@@ -243,8 +244,9 @@ class ReplicaFeedTest {
         AtomicLong now = new AtomicLong(NOW);
         try (Engine engine = engineWithStreams(TestClock.following(() -> now.addAndGet(300)))) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer peer = new Peer();
-            begin(feeds, peer);
+            begin(psync, peer);
             assertTrue(
                     peer.sent.toString().matches("(?s).*(\\xfe\\x00){4}.*stream-c.*stream-a.*stream-b.*"),
                     peer.sent::toString);
@@ -259,11 +261,11 @@ class ReplicaFeedTest {
         AtomicLong now = new AtomicLong(NOW);
         try (Engine engine = engineWithStreams(TestClock.following(now::get))) {
             Queue<Runnable> encoders = new ConcurrentLinkedQueue<>();
-            ReplicaFeeds feeds =
-                    new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start(), encoders::add, () -> 0);
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
+            PsyncAdmission psync = new PsyncAdmission(feeds, encoders::add, () -> 0);
             Peer peer = new Peer();
             peer.writable = true;
-            ReplicaFeed feed = feeds.accept(
+            ReplicaFeed feed = psync.accept(
                     peer, ReplicaHello.NONE.withCapability("snapshot-chunks").withCapability(capability), "?", -1);
             peer.runUntil(() -> !encoders.isEmpty());
             for (int i = 0; i < 3; i++) {
@@ -307,9 +309,10 @@ class ReplicaFeedTest {
                             60_000,
                             false),
                     task -> new Thread(task).start());
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {
                 Peer peer = new Peer();
-                ReplicaFeed feed = begin(feeds, peer);
+                ReplicaFeed feed = begin(psync, peer);
                 write(engine, 5_000);
                 feeds.tick();
                 peer.runTasks();
@@ -323,20 +326,20 @@ class ReplicaFeedTest {
 
                 now.addAndGet(wait - 1);
                 Peer again = new Peer();
-                assertNull(feeds.accept(again, ReplicaHello.NONE, "?", -1));
+                assertNull(psync.accept(again, ReplicaHello.NONE, "?", -1));
                 assertTrue(again.sent.toString().startsWith("-NOMASTERLINK "), again.sent.toString());
                 assertTrue(again.sent.toString().contains("repl-log-bytes-max, 10000 bytes"), again.sent.toString());
                 now.addAndGet(1);
             }
             Peer peer = new Peer();
-            ReplicaFeed feed = begin(feeds, peer);
+            ReplicaFeed feed = begin(psync, peer);
             write(engine, 11_000);
             feeds.tick();
             peer.runTasks();
             assertEquals(ReplicaFeed.State.CLOSED, feed.state());
-            assertNull(feeds.accept(new Peer(), ReplicaHello.NONE, "?", -1));
+            assertNull(psync.accept(new Peer(), ReplicaHello.NONE, "?", -1));
             most.set(20_000); // the operator gives it more: it need not wait
-            begin(feeds, new Peer());
+            begin(psync, new Peer());
             feeds.dropAll("the test ends");
         }
     }
@@ -346,10 +349,11 @@ class ReplicaFeedTest {
     void rdbOnlyTransferDoesNotPinTheWal() throws IOException {
         try (Engine engine = Engine.open(
                 EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start());
+            PsyncAdmission psync =
+                    new PsyncAdmission(new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start()));
             Peer peer = new Peer();
             peer.writable = true;
-            ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE.withRdbOnly(true), "?", -1);
+            ReplicaFeed feed = psync.accept(peer, ReplicaHello.NONE.withRdbOnly(true), "?", -1);
             assertNotNull(feed);
             peer.runUntil(() -> feed.state() == ReplicaFeed.State.SEND_SNAPSHOT);
             assertEquals(List.of(), Wal.require(engine.wal()).pins());
@@ -363,12 +367,12 @@ class ReplicaFeedTest {
     void replicaBehindItsSubReplicaRepliesNomasterlink() throws IOException {
         try (Engine engine = Engine.open(
                 EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
-            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run));
             write(engine, 1);
             engine.follow();
             Peer peer = new Peer();
             String id = engine.identity().id();
-            assertNull(feeds.accept(peer, ReplicaHello.NONE, id, engine.offset() + 2));
+            assertNull(psync.accept(peer, ReplicaHello.NONE, id, engine.offset() + 2));
             assertTrue(peer.sent.toString().startsWith("-NOMASTERLINK "), peer.sent.toString());
         }
     }
@@ -379,13 +383,14 @@ class ReplicaFeedTest {
         try (Engine engine =
                 Engine.open(EngineOptions.defaults(directory).inMemory(true), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "old", "1");
             batch.commit();
             engine.follow();
             Peer peer = new Peer();
             String id = engine.identity().id();
-            ReplicaFeed feed = feeds.accept(peer, ReplicaHello.NONE, id, engine.offset() + 1);
+            ReplicaFeed feed = psync.accept(peer, ReplicaHello.NONE, id, engine.offset() + 1);
             assertNotNull(feed);
             assertEquals(ReplicaFeed.State.ONLINE, feed.state());
 
@@ -406,10 +411,11 @@ class ReplicaFeedTest {
     void streamIsSentBeforeRepliesOnTheFeedsThreadAndWithinTheSyncPolicy() throws IOException {
         try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer peer = new Peer();
             peer.writable = true;
             ReplicaFeed feed =
-                    feeds.accept(peer, ReplicaHello.NONE, engine.identity().id(), 1);
+                    psync.accept(peer, ReplicaHello.NONE, engine.identity().id(), 1);
             assertNotNull(feed);
             write(engine, 1);
             feeds.sendBeforeReplies(true); // gives up, because the thread of the feed does not run
@@ -438,14 +444,15 @@ class ReplicaFeedTest {
     void loopDoesNotWaitForAWriteThatWasCommittedWhileItWasSending() throws IOException {
         try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer own = new Peer();
             Peer other = new Peer();
             own.writable = true;
             own.isCurrentThread = true;
             other.writable = true;
             String id = engine.identity().id();
-            ReplicaFeed ownFeed = feeds.accept(own, ReplicaHello.NONE, id, 1);
-            ReplicaFeed otherFeed = feeds.accept(other, ReplicaHello.NONE, id, 1);
+            ReplicaFeed ownFeed = psync.accept(own, ReplicaHello.NONE, id, 1);
+            ReplicaFeed otherFeed = psync.accept(other, ReplicaHello.NONE, id, 1);
             assertNotNull(ownFeed);
             assertNotNull(otherFeed);
             write(engine, 1);
@@ -477,7 +484,7 @@ class ReplicaFeedTest {
             Peer peer = new Peer();
             peer.writable = true;
             peer.onRegion = () -> peer.writable = false;
-            ReplicaFeed feed = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run)
+            ReplicaFeed feed = new PsyncAdmission(new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run))
                     .accept(
                             peer,
                             ReplicaHello.NONE.withCapability("heartbeats"),
@@ -513,8 +520,9 @@ class ReplicaFeedTest {
                 SnapshotSource.NONE,
                 disk)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(feeds);
             write(engine, 1);
-            ReplicaFeed feed = feeds.accept(
+            ReplicaFeed feed = psync.accept(
                     new Peer(), ReplicaHello.NONE, engine.identity().id(), engine.offset() + 1);
             assertNotNull(feed);
             assertEquals(ReplicaFeed.State.ONLINE, feed.state());

@@ -22,6 +22,7 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.primary.Acknowledgement;
 import io.cairn.replication.primary.FeedQuorum;
+import io.cairn.replication.primary.PsyncAdmission;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.primary.ReplicaHello;
@@ -145,11 +146,11 @@ final class SimulatedNode {
                 false,
                 2_000,
                 false);
-        ReplicaFeeds feeds = new ReplicaFeeds(
-                engine, () -> settings, this::startTask, task -> Threads.startDaemon("encoder", task), () -> 0);
+        ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, this::startTask);
         replication = new Replication(
                 engine,
                 feeds,
+                new PsyncAdmission(feeds, task -> Threads.startDaemon("encoder", task), () -> 0),
                 new LinkContext(
                         engine,
                         commands,
@@ -323,7 +324,7 @@ final class SimulatedNode {
         long sum = 0;
         for (Resync.Reason reason : Resync.Reason.values()) {
             boolean partial = reason == Resync.Reason.SAME_ID || reason == Resync.Reason.PREVIOUS_ID;
-            sum += partial ? 0 : replication.feeds().decisions(reason);
+            sum += partial ? 0 : replication.psync().decisions(reason);
         }
         return sum;
     }
@@ -576,7 +577,7 @@ final class SimulatedNode {
                         hello = hello.withCapability(value);
                     }
                 }
-                reply(hello.formerIds() && !knew ? "+OK " + replication.feeds().ids() + "\r\n" : "+OK\r\n");
+                reply(hello.formerIds() && !knew ? "+OK " + replication.psync().ids() + "\r\n" : "+OK\r\n");
             } else {
                 feed.onAck(Acknowledgement.parse(args), world.millis());
             }
@@ -589,7 +590,7 @@ final class SimulatedNode {
             }
             long before = fullSynchronizations();
             feed = replication
-                    .feeds()
+                    .psync()
                     .accept(end, hello, new String(args[1], US_ASCII), Long.parseLong(new String(args[2], US_ASCII)));
             trace(fullSynchronizations() > before ? "full resync from" : "partial resync from");
         }

@@ -139,7 +139,7 @@ final class PrimaryCommands {
             return Reply.simple(Capabilities.HEARTBEAT + replication.feeds().newestOffset());
         }
         boolean asksForIds = hello.formerIds() && !known.formerIds();
-        return asksForIds ? Reply.simple("OK " + replication.feeds().ids() + dialects) : Reply.OK;
+        return asksForIds ? Reply.simple("OK " + replication.psync().ids() + dialects) : Reply.OK;
     }
 
     private static QuorumHello quorumHello(String text) {
@@ -244,7 +244,7 @@ final class PrimaryCommands {
             sentBytes.add(bytes);
             session.sent(bytes);
         });
-        ReplicaFeed feed = replication.feeds().accept(peer, hello, id, offset);
+        ReplicaFeed feed = replication.psync().accept(peer, hello, id, offset);
         if (feed == null) {
             channel.close();
             return;

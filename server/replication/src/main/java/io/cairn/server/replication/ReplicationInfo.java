@@ -86,7 +86,7 @@ final class ReplicationInfo {
     private long sum(Resync.Reason... reasons) {
         long sum = 0;
         for (Resync.Reason reason : reasons) {
-            sum += replication.feeds().decisions(reason);
+            sum += replication.psync().decisions(reason);
         }
         return sum;
     }
@@ -119,9 +119,9 @@ final class ReplicationInfo {
         fields.add("apply_throttled", replication.throttle().isOn() ? 1 : 0);
         fields.total("apply_throttled_millis", replication.throttle().throttledMillis());
         for (Resync.Reason reason : Resync.Reason.values()) {
-            fields.add("psync_" + reason.code(), replication.feeds().decisions(reason));
+            fields.add("psync_" + reason.code(), replication.psync().decisions(reason));
         }
-        addIfAny(fields, "psync_last_refused", replication.feeds().lastRefused());
+        addIfAny(fields, "psync_last_refused", replication.psync().lastRefused());
         fields.add("repl_retained_snapshots", replication.feeds().retainedSnapshots());
         fields.add("repl_sent_bytes", replication.feeds().sentBytes());
     }

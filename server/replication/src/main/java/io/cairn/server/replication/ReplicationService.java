@@ -8,6 +8,7 @@ import io.cairn.replication.Failover;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.Replication;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.primary.PsyncAdmission;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Survival;
@@ -109,6 +110,7 @@ public final class ReplicationService implements AutoCloseable {
         replication = new Replication(
                 engine,
                 feeds,
+                new PsyncAdmission(feeds),
                 new LinkContext(
                         engine,
                         executor,
