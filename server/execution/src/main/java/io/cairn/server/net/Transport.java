@@ -66,10 +66,7 @@ public enum Transport {
 
     IoHandlerFactory handlers() {
         return switch (this) {
-            case EPOLL -> {
-                IoHandlerFactory epoll = EpollIoHandler.newFactory(0, YieldingSelectStrategy::new);
-                yield executor -> new RegistrationKeepingEpoll(epoll.newHandler(executor));
-            }
+            case EPOLL -> EpollIoHandler.newFactory(0, YieldingSelectStrategy::new);
             case IO_URING -> IoUringIoHandler.newFactory();
             case NIO -> NioIoHandler.newFactory(SelectorProvider.provider(), YieldingSelectStrategy::new);
         };
