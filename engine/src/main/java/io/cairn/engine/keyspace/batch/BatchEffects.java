@@ -107,24 +107,25 @@ final class BatchEffects implements Commit.Log {
 
     /** Returns the heap that the effects of the current unit take, and will take when they are encoded. */
     long effectBytes() {
+        return effectBytesFrom(0);
+    }
+
+    private long effectBytesFrom(int first) {
         long total = 0;
-        for (Effect effect : effects) {
-            total += WalBuffer.copiedBytes(effect.args());
-            for (byte[] arg : effect.args()) {
+        for (int i = first; i < effects.size(); i++) {
+            byte[][] args = effects.get(i).args();
+            total += WalBuffer.copiedBytes(args);
+            for (byte[] arg : args) {
                 total += ChangeBytes.ARGUMENT + (long) arg.length;
             }
         }
         return total;
     }
 
-    /** Returns the heap of the arguments of the effects that the current unit has added since the last call. */
+    /** Like {@link #effectBytes}, for the effects that were added since the last call. */
     long takeNewEffectBytes() {
-        long total = 0;
-        for (; takenEffects < effects.size(); takenEffects++) {
-            for (byte[] arg : effects.get(takenEffects).args()) {
-                total += ChangeBytes.ARGUMENT + (long) arg.length;
-            }
-        }
+        long total = effectBytesFrom(takenEffects);
+        takenEffects = effects.size();
         return total;
     }
 

@@ -114,8 +114,11 @@ public final class CommandRunner {
         }
     }
 
-    /** Unlike a script, a transaction keeps the reservations of its commands and of their arguments until it ends. */
+    /**
+     * Unlike a script, a transaction keeps the reservations of its commands and of their arguments until it ends. The
+     * encoded copy of the arguments is left to the count of the rows that they change.
+     */
     private static long reservedBytes(CommittableBatch batch, CommittableBatch.Mark before, byte[][] args) {
-        return Call.heapBytes(args) + Math.max(0, batch.needs().heldBytes() - before.heldBytes());
+        return 2 * Call.heapBytes(args) + Math.max(0, batch.needs().heldBytes() - before.heldBytes());
     }
 }

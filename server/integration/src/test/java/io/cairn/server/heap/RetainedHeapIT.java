@@ -86,6 +86,12 @@ final class RetainedHeapIT {
         assertRefused(transaction(200, "BITOP", "DIFF", "out", "a", "none"));
     }
 
+    /** The arguments alone would fit, and the rows replace each other. */
+    @Test
+    void theEncodedCopyOfLoggedCommandsCounts() throws IOException {
+        assertRefused(script(500, "SET", "k", "v".repeat(4000)));
+    }
+
     @Test
     void theOverheadOfShortArgumentsCounts() throws IOException {
         Object[] push = Stream.concat(
