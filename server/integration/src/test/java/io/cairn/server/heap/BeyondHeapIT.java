@@ -7,6 +7,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.server.heap.CommandForm.Mark;
+import io.cairn.server.heap.LargeDataset.Shape;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Node;
@@ -34,15 +35,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that no command ends a server whose collections exceed its heap. Each {@link CommandForm} runs alone, in a
- * transaction, on a replica and in crash recovery.
+ * Checks that no command ends a server whose collections exceed its heap. Each {@link CommandForm} runs in each
+ * {@link FormPass}.
  *
  * <p>The tiers run a seeded sample. {@code -Dcairn.forms=REGEX} instead runs all forms in whose description, such as
- * {@code LIST short LPOP big {90%} [REPLY, FRESH]}, the expression is found, and {@code -Plongtests} runs all.
+ * {@code LIST short DIRECT LPOP big {90%} [REPLY, FRESH]}, the expression is found, and {@code -Plongtests} runs all.
  *
  * <p>The properties {@code cairn.forms.heap} and {@code cairn.forms.elements} set the heap in MB and the size of the
- * collections. With {@code -Dcairn.forms.reference=cairn}, Cairn is the reference, and thus the replica's primary, for
- * all forms. {@code -Dcairn.forms.data=DIRECTORY} keeps the datasets for later runs, and must be on the file system of
+ * collections. {@code -Dcairn.forms.data=DIRECTORY} keeps the datasets for later runs, and must be on the file system of
  * the temporary directory.
  */
 final class BeyondHeapIT {
@@ -58,6 +58,13 @@ final class BeyondHeapIT {
     final Testbed testbed = new Testbed();
 
     private final List<AssertionError> failures = new ArrayList<>();
+
+    private record Series(LargeDataset dataset, FormPass pass) {
+        @Override
+        public String toString() {
+            return dataset + " " + pass;
+        }
+    }
 
     private interface Check {
         String run() throws IOException;
@@ -79,11 +86,11 @@ final class BeyondHeapIT {
     }
 
     @Seeded(runs = 1, longRuns = 1)
-    @Timeout(value = 3, unit = TimeUnit.HOURS)
+    @Timeout(value = 8, unit = TimeUnit.HOURS)
     void noCommandEndsTheProcess(long seed) throws IOException {
-        Map<LargeDataset, List<CommandForm>> plan = SELECTION.isEmpty() ? sample(new Random(seed)) : select(SELECTION);
+        Map<Series, List<CommandForm>> plan = SELECTION.isEmpty() ? sample(new Random(seed)) : select(SELECTION);
         assertFalse(plan.isEmpty(), "no form is selected");
-        for (Map.Entry<LargeDataset, List<CommandForm>> each : plan.entrySet()) {
+        for (Map.Entry<Series, List<CommandForm>> each : plan.entrySet()) {
             run(each.getKey(), each.getValue());
         }
         if (!failures.isEmpty()) {
@@ -94,42 +101,49 @@ final class BeyondHeapIT {
         }
     }
 
-    private static Map<LargeDataset, List<CommandForm>> select(String regex) throws IOException {
+    private static Map<Series, List<CommandForm>> select(String regex) throws IOException {
         Pattern wanted = Pattern.compile(regex);
         List<CommandForm> forms = CommandForm.all();
-        Map<LargeDataset, List<CommandForm>> plan = new LinkedHashMap<>();
+        Map<Series, List<CommandForm>> plan = new LinkedHashMap<>();
         for (LargeContent content : LargeContent.values()) {
-            for (int elementBytes : content.elementLengths()) {
-                LargeDataset dataset = new LargeDataset(content, elementBytes);
-                forms.stream()
-                        .filter(form -> form.contents().contains(content))
-                        .filter(form -> wanted.matcher(dataset + " " + form).find())
-                        .forEach(form -> plan.computeIfAbsent(dataset, first -> new ArrayList<>())
-                                .add(form));
+            for (Shape shape : content.shapes()) {
+                for (FormPass pass : FormPass.values()) {
+                    Series series = new Series(new LargeDataset(content, shape), pass);
+                    forms.stream()
+                            .filter(form -> form.contents().contains(content) && pass.includes(form))
+                            .filter(form -> wanted.matcher(series + " " + form).find())
+                            .forEach(form -> plan.computeIfAbsent(series, first -> new ArrayList<>())
+                                    .add(form));
+                }
             }
         }
         return plan;
     }
 
-    /** Short elements and fresh forms take most of the time, so there are fewer of them. */
-    private static Map<LargeDataset, List<CommandForm>> sample(Random random) throws IOException {
-        Map<LargeDataset, List<CommandForm>> plan = new LinkedHashMap<>();
-        for (String length : Tier.choose(List.of("long"), List.of("long", "short"))) {
-            Map<LargeDataset, List<CommandForm>> all = select("^\\w+ " + length);
-            for (LargeDataset dataset :
-                    draw(List.copyOf(all.keySet()), length.equals("long") ? Tier.choose(2, 6) : 2, random)) {
-                List<CommandForm> forms = all.get(dataset);
-                List<CommandForm> fresh =
-                        draw(forms.stream().filter(form -> form.is(Mark.FRESH)).toList(), Tier.choose(1, 2), random);
-                plan.put(
-                        dataset,
-                        forms.stream()
-                                .filter(form -> !form.is(Mark.FRESH) || fresh.contains(form))
-                                .toList());
-            }
+    /** Short elements, loops and fresh forms take most of the time, so there are fewer of them. CI runs one series. */
+    private static Map<Series, List<CommandForm>> sample(Random random) throws IOException {
+        Map<Series, List<CommandForm>> plan = new LinkedHashMap<>();
+        addSample(plan, "long DIRECT", Tier.choose(2, 6), random);
+        addSample(plan, "short DIRECT", Tier.choose(0, 2), random);
+        addSample(plan, "prefixed DIRECT", Tier.choose(1, 2), random);
+        for (FormPass pass : List.of(FormPass.LOOP, FormPass.REPLICA, FormPass.REPLICA_LOOP)) {
+            addSample(plan, "(long|prefixed) " + pass, Tier.choose(1, 2), random);
         }
         plan.keySet().retainAll(Tier.rotate(1, List.copyOf(plan.keySet())));
         return plan;
+    }
+
+    private static void addSample(Map<Series, List<CommandForm>> plan, String kind, int count, Random random)
+            throws IOException {
+        Map<Series, List<CommandForm>> all = select("^\\w+ " + kind + " ");
+        for (Series series : draw(List.copyOf(all.keySet()), count, random)) {
+            List<CommandForm> forms = all.get(series);
+            Map<Boolean, List<CommandForm>> byFresh =
+                    forms.stream().collect(Collectors.partitioningBy(form -> form.is(Mark.FRESH)));
+            List<CommandForm> drawn = new ArrayList<>(draw(byFresh.get(true), Tier.choose(1, 2), random));
+            drawn.addAll(draw(byFresh.get(false), series.pass().isLoop() ? Tier.choose(2, 8) : forms.size(), random));
+            plan.put(series, forms.stream().filter(drawn::contains).toList());
+        }
     }
 
     private static <T> List<T> draw(List<T> all, int count, Random random) {
@@ -138,29 +152,29 @@ final class BeyondHeapIT {
         return shuffled.subList(0, Math.min(count, all.size()));
     }
 
-    private void run(LargeDataset dataset, List<CommandForm> forms) throws IOException {
-        LOG.info("{} is loading", dataset);
+    private void run(Series series, List<CommandForm> forms) throws IOException {
+        LOG.info("{} is loading", series);
         FormRunner runner;
         try {
-            runner = new FormRunner(dataset, new DatasetCopies(testbed, dataset));
+            runner = new FormRunner(series.dataset(), new DatasetCopies(testbed, series.dataset()), series.pass());
         } catch (AssertionError | IOException | UncheckedIOException e) {
-            fail(dataset + " cannot be loaded: " + e, e);
+            fail(series + " cannot be loaded: " + e, e);
             return;
         }
         for (boolean needsCairn : List.of(false, true)) {
             for (CommandForm form : forms) {
                 if (!form.is(Mark.FRESH) && form.is(Mark.CAIRN) == needsCairn) {
-                    check(dataset + " " + form, runner, () -> runner.run(form));
+                    check(series + " " + form, runner, () -> runner.run(form));
                 }
             }
-            check(dataset + " recovery", runner, () -> {
+            check(series + " recovery", runner, () -> {
                 runner.finish();
                 return "complete";
             });
         }
         for (CommandForm form : forms) {
             if (form.is(Mark.FRESH)) {
-                check(dataset + " " + form, runner, () -> runner.run(form));
+                check(series + " " + form, runner, () -> runner.run(form));
             }
         }
         assertEquals("", runner.discardAll());
@@ -184,7 +198,7 @@ final class BeyondHeapIT {
     @Test
     @Tag("full")
     void readsAndExpiresAHashWhoseExpiredFieldsExceedTheHeap() throws IOException {
-        LargeDataset fields = new LargeDataset(LargeContent.HASH, 1000);
+        LargeDataset fields = new LargeDataset(LargeContent.HASH, new Shape("medium", 1000, false));
         Node primary = testbed.add(DatasetCopies.SMALL, "--save", "").start();
         Node replica = testbed.add(DatasetCopies.SMALL, "--save", "").startAsReplicaOf(primary);
         Await.awaitInSync(primary::info, replica::info);

@@ -37,7 +37,11 @@ record CommandForm(Set<LargeContent> contents, Set<Mark> marks, String text) {
         /** Redis cannot run the form, so the reference is Cairn with a large heap. */
         CAIRN,
         /** The form is sent many times, with a counter for {@code {i}}. The reference gets one transaction. */
-        REPEATED
+        REPEATED,
+        /** The form is slow or removes many elements, so a script's loop runs it only twice, like one with a limit. */
+        BULK,
+        /** The form runs only in a script's loop, and that runs it many times, whatever its other marks. */
+        LOOP
     }
 
     static List<CommandForm> all() throws IOException {
@@ -75,6 +79,16 @@ record CommandForm(Set<LargeContent> contents, Set<Mark> marks, String text) {
 
     boolean mayStopReplica() {
         return is(Mark.WORK) || is(Mark.LOG);
+    }
+
+    /** Returns whether a script can call the commands. Lua cannot pass 12,000 arguments. */
+    boolean fitsScript() {
+        return !text.contains("{numbers}") && !text.contains("{ids}");
+    }
+
+    /** Returns whether a script's loop can afford to run the form thousands of times. */
+    boolean isCheap() {
+        return is(Mark.LOOP) || !(mayBeRefused() || is(Mark.FRESH) || is(Mark.BULK));
     }
 
     /** Returns whether the form has a command, which is named as in the command table. */

@@ -39,7 +39,7 @@ final class DatasetCopies {
         this.testbed = testbed;
         Path home = Path.of(
                 System.getProperty("cairn.forms.data", testbed.directory().toString()),
-                dataset.content() + "-" + dataset.size() + "x" + dataset.elementBytes());
+                dataset.content() + "-" + dataset.size() + "-" + dataset.shape().name());
         ofSource = home.resolve("source");
         ofReplica = home.resolve("replica");
         ofPrimary = home.resolve("primary");
@@ -56,7 +56,7 @@ final class DatasetCopies {
                 RemoteSubject client = new RemoteSubject(source.port());
                 // Loading a JSON object needs heap for each member, which a test of its own covers.
                 Node replica = add(
-                        dataset.equals(new LargeDataset(LargeContent.JSON_OBJECT, LargeDataset.SHORT))
+                        dataset.equals(new LargeDataset(LargeContent.JSON_OBJECT, LargeDataset.Shape.SHORT))
                                 ? LARGE
                                 : SMALL);
                 Node primary = add(SMALL)) {

@@ -20,8 +20,6 @@ import java.util.Map;
 final class FormRunner {
     private static final String STOPPED = "MB of heap: raise memory-budget";
 
-    private static final boolean IS_ALWAYS_CAIRN = "cairn".equals(System.getProperty("cairn.forms.reference"));
-
     private enum Role {
         ALONE,
         TRANSACTION,
@@ -31,24 +29,26 @@ final class FormRunner {
 
     private final LargeDataset dataset;
     private final DatasetCopies copies;
+    private final FormPass pass;
     private final Map<Role, Node> nodes = new EnumMap<>(Role.class);
     private boolean isRedis;
 
-    FormRunner(LargeDataset dataset, DatasetCopies copies) {
+    FormRunner(LargeDataset dataset, DatasetCopies copies, FormPass pass) {
         this.dataset = dataset;
         this.copies = copies;
+        this.pass = pass;
     }
 
     /** Runs a form, and returns a summary of the outcome. A series of forms that are not fresh must end with {@link #finish}. */
     String run(CommandForm form) throws IOException {
-        isRedis = !IS_ALWAYS_CAIRN && dataset.content().isInRedis() && !form.is(Mark.CAIRN);
-        List<String[]> commands = dataset.commands(form);
+        isRedis = !pass.hasLargePrimary() && dataset.content().isInRedis() && !form.is(Mark.CAIRN);
+        List<String[]> commands = pass.commands(dataset, form);
         Map<Role, FormReplies> accepted = new EnumMap<>(Role.class);
-        for (Role role : List.of(Role.ALONE, Role.TRANSACTION)) {
+        for (Role role : primaries()) {
             FormReplies before = probe(node(role));
             FormReplies replies = send(role, commands, role == Role.TRANSACTION);
             if (replies.isRefusal()) {
-                assertTrue(form.mayBeRefused(), () -> role + " is refused: " + replies);
+                assertTrue(pass.mayBeRefused(form), () -> role + " is refused: " + replies);
                 replies.assertNamesRemedy();
                 if (commands.size() == 1) {
                     probe(node(role)).assertAgree(before, false, role + " after the refusal");
@@ -56,11 +56,12 @@ final class FormRunner {
                     discard(role); // The earlier commands may have had an effect.
                 }
             } else {
-                assertEquals(form.is(Mark.FAILS), replies.hasError(), () -> role + " returns " + replies);
+                assertEquals(
+                        form.is(Mark.FAILS) && !pass.isLoop(), replies.hasError(), () -> role + " returns " + replies);
                 accepted.put(role, replies);
             }
         }
-        if (accepted.isEmpty() && !form.is(Mark.FRESH)) {
+        if (accepted.isEmpty() && form.mayBeRefused() && !form.is(Mark.FRESH)) {
             return "refused"; // Such a form changes nothing, so it is not replicated.
         }
         boolean isApplied = compareWithReference(form, commands, accepted);
@@ -73,8 +74,18 @@ final class FormRunner {
             if (accepted.containsKey(Role.TRANSACTION)) {
                 discard(Role.TRANSACTION);
             }
+        } else if (!isApplied || (accepted.size() < primaries().size() && !form.mayBeRefused())) {
+            finish(); // The servers no longer have the same data.
         }
         return "accepted " + accepted.keySet() + (isApplied ? "" : ", stops the replica");
+    }
+
+    /** Returns the primaries with the small heap that the pass has. */
+    private List<Role> primaries() {
+        if (pass.hasLargePrimary()) {
+            return List.of();
+        }
+        return pass.isLoop() ? List.of(Role.ALONE) : List.of(Role.ALONE, Role.TRANSACTION);
     }
 
     /** Returns whether the replica has applied the form. */
@@ -86,7 +97,7 @@ final class FormRunner {
         if (accepted.isEmpty()) {
             FormReplies.skip(reference, commands);
         } else {
-            FormReplies expected = send(Role.REFERENCE, commands, form.is(Mark.REPEATED));
+            FormReplies expected = send(Role.REFERENCE, commands, form.is(Mark.REPEATED) && !pass.isLoop());
             accepted.forEach((role, replies) -> replies.assertAgree(expected, form.is(Mark.VARIES), role.name()));
         }
         FormReplies after = probe(reference);
@@ -97,7 +108,7 @@ final class FormRunner {
             probe(replica).assertAgree(after, false, "on the replica");
             return true;
         }
-        assertTrue(form.mayStopReplica(), "the replica stops");
+        assertTrue(pass.mayStopReplica(form), "the replica stops");
         assertTrue(accepted.isEmpty(), "the replica stops at what a primary with the same heap accepts");
         replica.kill();
         replica.startAsReplicaOf(reference).awaitInfo(STOPPED);

@@ -1,5 +1,6 @@
 package io.cairn.server.heap;
 
+import io.cairn.server.heap.LargeDataset.Shape;
 import java.util.List;
 
 /**
@@ -15,6 +16,8 @@ enum LargeContent {
             "STRLEN big ; GETRANGE big 0 10100 ; GETRANGE big 89989999 89990001 ; GETBIT big 90000000 ; GETRANGE out -5 -1"),
     KEYS("", "SET <i> v", "", "GET <50%>"),
     HASH("", "HSET big {i} <i>", "", "HLEN big ; HMGET big 1 2 3 6 n f 11999 {50%} ; HPEXPIRETIME big FIELDS 2 5 6"),
+    FIELD_NAMES("", "HSET big <i> v", "", "HLEN big ; HMGET big <1> <2> <50%> ; HPEXPIRETIME big FIELDS 2 <3> <50%>"),
+    HUGE_ITEMS("", "RPUSH big <i>", "", "LLEN big ; LINDEX big 0 ; LLEN out ; LINDEX out -1"),
     /** All items at odd indexes are equal. */
     LIST(
             "",
@@ -30,7 +33,11 @@ enum LargeContent {
             "",
             "ZCARD big ; ZRANGE big 0 40 WITHSCORES ; ZRANGE big -40 -1 ; ZRANK big <97%> ; ZMSCORE big <30%> <50%>"
                     + " ; ZCARD out ; ZRANGE out -3 -1 WITHSCORES"),
-    EQUAL_SCORES("", "ZADD big 0 <i>", "", "ZCARD big ; ZRANGE big 0 2 ; ZRANK big <97%> ; ZSCORE big <50%>"),
+    EQUAL_SCORES(
+            "",
+            "ZADD big 0 <i>",
+            "",
+            "ZCARD big ; ZRANGE big 0 2 ; ZRANK big <97%> ; ZSCORE big <50%> ; ZRANK big <50%>1500"),
     HUGE_MEMBERS("", "ZADD big {i} <i>", "", "ZCARD big ; ZRANGE big 0 0 ; EXISTS out"),
     /** All entries are pending for one consumer. */
     STREAM(
@@ -76,12 +83,13 @@ enum LargeContent {
         return this != JSON_ARRAY && this != JSON_OBJECT && this != BLOOM;
     }
 
-    /** Returns the lengths of elements that make a difference. */
-    List<Integer> elementLengths() {
+    /** Returns the shapes of elements that make a difference. */
+    List<Shape> shapes() {
         return switch (this) {
-            case STRING, BLOOM -> List.of(LargeDataset.LONG);
-            case HUGE_MEMBERS -> List.of(LargeDataset.HUGE);
-            default -> List.of(LargeDataset.LONG, LargeDataset.SHORT);
+            case STRING, BLOOM -> List.of(Shape.LONG);
+            case HUGE_MEMBERS, HUGE_ITEMS -> List.of(Shape.HUGE);
+            case FIELD_NAMES -> List.of(Shape.PREFIXED);
+            default -> List.of(Shape.LONG, Shape.SHORT, Shape.PREFIXED);
         };
     }
 }

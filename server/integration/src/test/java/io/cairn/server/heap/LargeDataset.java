@@ -22,23 +22,32 @@ import java.util.stream.Stream;
  *   {i}, {even}       a counter; the counter if it is even, and otherwise 1
  *   &lt;30%&gt;, &lt;7&gt;, &lt;i&gt;   the element with such a number
  *   {numbers}, {ids}  12,000 arguments: the first numbers, or the first stream IDs
+ *   {neighbours}      1,000 pairs of the score 0 and an element, which ascend between &lt;50%&gt; and the next element
  *   {payload}         a serialized string
  * </pre>
  *
  * <p><i>Immutable.</i>
  */
-record LargeDataset(LargeContent content, int elementBytes) {
+record LargeDataset(LargeContent content, Shape shape) {
     static final int HEAP_MEGABYTES = Integer.getInteger("cairn.forms.heap", 40);
-    static final int SHORT = 16;
-    static final int LONG = 4096;
 
-    /** Such an element needs a reservation by itself. */
-    static final int HUGE = 256 << 10;
+    /** The length of the elements, and whether they differ only at their end instead of their start. */
+    record Shape(String name, int bytes, boolean hasCommonPrefix) {
+        static final Shape SHORT = new Shape("short", 16, false);
+        static final Shape LONG = new Shape("long", 4096, false);
+
+        /** The common prefix is longer than the part of an element that the key of a row holds. */
+        static final Shape PREFIXED = new Shape("prefixed", 4096, true);
+
+        /** Such an element needs a reservation by itself. */
+        static final Shape HUGE = new Shape("long", 256 << 10, false);
+    }
 
     private static final long HEAP_BYTES = (long) HEAP_MEGABYTES << 20;
     private static final int ELEMENTS = Integer.getInteger("cairn.forms.elements", 0);
     private static final Pattern NUMBER = Pattern.compile("[{<](\\d+%?|fit(?:/\\d)?|i|even)[}>]");
     private static final int ARGUMENTS = 12_000;
+    private static final int NEIGHBOURS = 1000;
     private static final int REPETITIONS = 9_000;
     private static final int PIPELINE = 500;
     private static final String PAYLOAD = "\0\1x\t\0\0\0\0\0\0\0\0\0";
@@ -49,12 +58,14 @@ record LargeDataset(LargeContent content, int elementBytes) {
     }
 
     private int elementsIn(long bytes) {
-        return (int) (bytes / (elementBytes + HeapReservation.CHUNK_BYTES));
+        return (int) (bytes / (shape.bytes() + HeapReservation.CHUNK_BYTES));
     }
 
     /** Elements are numbers, so that SORT accepts them, and their byte order is their numeric order. */
     private String element(long number) {
-        return (10_000_000 + number) + "." + "0".repeat(elementBytes - 9);
+        String digits = (10_000_000 + number) + ".";
+        String zeroes = "0".repeat(shape.bytes() - digits.length());
+        return shape.hasCommonPrefix() ? zeroes + digits : digits + zeroes;
     }
 
     void load(RemoteSubject server) {
@@ -85,6 +96,7 @@ record LargeDataset(LargeContent content, int elementBytes) {
     private List<String[]> commands(String text, int from, int to) {
         List<String[]> templates = Stream.of(text.split(" ; "))
                 .map(command -> withArguments(withArguments(command, "{numbers}", ""), "{ids}", "-1"))
+                .map(LargeDataset::withNeighbours)
                 .map(command -> command.replace("{payload}", PAYLOAD).split(" "))
                 .toList();
         List<String[]> commands = new ArrayList<>();
@@ -105,6 +117,16 @@ record LargeDataset(LargeContent content, int elementBytes) {
                 ? command.replace(
                         placeholder,
                         IntStream.range(0, ARGUMENTS).mapToObj(i -> i + suffix).collect(Collectors.joining(" ")))
+                : command;
+    }
+
+    private static String withNeighbours(String command) {
+        return command.contains("{neighbours}")
+                ? command.replace(
+                        "{neighbours}",
+                        IntStream.range(NEIGHBOURS, 2 * NEIGHBOURS)
+                                .mapToObj(i -> "0 <50%>" + i)
+                                .collect(Collectors.joining(" ")))
                 : command;
     }
 
@@ -136,6 +158,6 @@ record LargeDataset(LargeContent content, int elementBytes) {
 
     @Override
     public String toString() {
-        return content + (elementBytes == SHORT ? " short" : " long");
+        return content + " " + shape.name();
     }
 }
