@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.event.KeyEvent;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,17 +22,18 @@ public final class BatchEvents {
 
     private final EngineContext context;
     private final BatchMode mode;
-    private final BatchNeeds needs;
+    private final LongConsumer counter;
     private final List<Announcement> queued = new ArrayList<>();
     private long heapBytes;
     private int wanted;
     private int expired;
     private int addedExpires;
 
-    BatchEvents(EngineContext context, BatchMode mode, BatchNeeds needs) {
+    /** @param counter receives the heap of each queued announcement */
+    BatchEvents(EngineContext context, BatchMode mode, LongConsumer counter) {
         this.context = context;
         this.mode = mode;
-        this.needs = needs;
+        this.counter = counter;
     }
 
     /** Returns whether events of this class are enabled. */
@@ -69,7 +71,7 @@ public final class BatchEvents {
         queued.add(announcement);
         long bytes = countedBytes(announcement);
         heapBytes += bytes;
-        needs.countAnnounced(bytes);
+        counter.accept(bytes);
     }
 
     /** A replay announces little more than the arguments of its commands, which have their own reservation. */

@@ -80,7 +80,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         this.rowAccess = new RowAccess(
                 access, mode, rows, metaIndex, undo, trash, needs, this::holdsAllKeys, new ParallelReads(context)::run);
         this.isolation = new Isolation(this, context.latestReadMicros);
-        this.events = new BatchEvents(context, mode, needs);
+        this.events = new BatchEvents(context, mode, needs::countAnnounced);
         this.dependencies = new BatchDependencies(context.committed(), metas, layout);
     }
 

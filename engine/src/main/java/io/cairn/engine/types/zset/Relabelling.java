@@ -33,11 +33,20 @@ final class Relabelling {
 
     private static final int MEMBER_GROWTH = 4;
 
+    /** Is notified of relabelled rows. */
+    interface Moves {
+        /** Called when the key of a SCORES row changes. */
+        void moved(byte[] before, byte[] after);
+
+        /** Must settle and forget all that refers to uncommitted rows, because the batch may spill next. */
+        void beforeSpill();
+    }
+
     private record Move(byte[] from, byte[] to, byte[] value) {}
 
     private final CommandBatch batch;
     private final LongFunction<byte[]> keys;
-    private final ScoreLabels.Moves moves;
+    private final Moves moves;
     private final Slices slices;
 
     // The first and last label of the range, and the number of its members.
@@ -46,7 +55,7 @@ final class Relabelling {
     private long count;
 
     /** Creates a relabelling of the group whose SCORES keys {@code keys} derives from labels. */
-    Relabelling(CommandBatch batch, LongFunction<byte[]> keys, ScoreLabels.Moves moves) {
+    Relabelling(CommandBatch batch, LongFunction<byte[]> keys, Moves moves) {
         this.batch = batch;
         this.keys = keys;
         this.moves = moves;

@@ -34,15 +34,6 @@ final class ScoreLabels {
     /** Above all labels. */
     static final long ABOVE_ALL = -1;
 
-    /** Is notified of relabelled rows. */
-    interface Moves {
-        /** Called when the key of a SCORES row changes. */
-        void moved(byte[] before, byte[] after);
-
-        /** Must settle and forget all that refers to uncommitted rows, because the batch may spill next. */
-        void beforeSpill();
-    }
-
     /** Labels of a member's neighbours, or its own. */
     private record Place(long below, long above, boolean isThere) {}
 
@@ -64,7 +55,7 @@ final class ScoreLabels {
     }
 
     /** Returns the SCORES key for a long member that is being added. The batch may spill meanwhile. */
-    byte[] newKey(double score, byte[] member, Moves moves) {
+    byte[] newKey(double score, byte[] member, Relabelling.Moves moves) {
         Place place = find(score, member);
         long label = between(place.below, place.above);
         if (label == BELOW_ALL) {

@@ -405,7 +405,7 @@ public final class SortedSetEdit {
     }
 
     /** Keeps the index up to date with the SCORES keys of other members, which keep their ranks. */
-    private final class RelabelledRows implements ScoreLabels.Moves {
+    private final class RelabelledRows implements Relabelling.Moves {
         @Override
         public void moved(byte[] before, byte[] after) {
             if (counted) {
