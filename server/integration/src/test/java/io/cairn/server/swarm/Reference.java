@@ -1,0 +1,203 @@
+package io.cairn.server.swarm;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
+import io.cairn.testing.Latin1;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RespClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides what the replies and the data must be. That is Redis, except for JSON documents and Bloom filters, which it lacks.
+ * Their keys are in a server without a disk or a WAL, which never replays anything.
+ *
+ * <p>Nothing expires here by itself, because every expiry time is shifted far into the future. {@link #expire} deletes what
+ * is due by the clock of the nodes, so the result never depends on the speed of the machine.
+ */
+final class Reference {
+    private static final long SHIFT_MILLIS = 6_000_000_000_000L;
+    private static final int DATABASES = 3;
+
+    private static final String EXPIRE = """
+            local now = tonumber(ARGV[1])
+            for _, key in ipairs(redis.call('KEYS', '*')) do
+                local due = redis.call('PEXPIRETIME', key)
+                if due > 0 and due <= now then
+                    redis.call('DEL', key)
+                elseif redis.call('TYPE', key).ok == 'hash' then
+                    for _, field in ipairs(redis.call('HKEYS', key)) do
+                        due = redis.call('HPEXPIRETIME', key, 'FIELDS', 1, field)[1]
+                        if due > 0 and due <= now then
+                            redis.call('HDEL', key, field)
+                        end
+                    end
+                end
+            end
+            return 0""";
+
+    /** The reads that show a value, by the first letter of its key. */
+    private static final Map<String, List<String>> READS = Map.of(
+            "sndS", List.of("GET ="),
+            "p", List.of("PFCOUNT = absent"), // With one key, it would store its result.
+            "hH", List.of("HGETALL =", "HPEXPIRETIME = FIELDS 40" + fields()),
+            "lL", List.of("LRANGE = 0 -1"),
+            "eE", List.of("SMEMBERS ="),
+            "zZ", List.of("ZRANGE = 0 -1 WITHSCORES", "ZRANK = m7"),
+            "x", List.of("XRANGE = - +", "XPENDING = g"),
+            "j", List.of("JSON.GET ="),
+            "b", List.of("BF.CARD =", "BF.MEXISTS = m1 m2 m3 m4 m5 m6 m7 m8 m9"));
+
+    private final Node redis;
+    private final Node modules;
+    private final RespClient toRedis;
+    private final RespClient toModules;
+    private @Nullable Map<String, String> contents;
+
+    Reference(Testbed testbed) throws IOException {
+        redis = testbed.add(Program.peer(PeerServer.REDIS_8_6), "--appendonly", "no")
+                .start();
+        modules = testbed.add(Program.IN_PROCESS, "--engine", "memory", "--wal", "no", "--save", "")
+                .start();
+        toRedis = testbed.closeLater(redis.connect());
+        toModules = testbed.closeLater(modules.connect());
+    }
+
+    private static String fields() {
+        return IntStream.range(0, 40).mapToObj(i -> " f" + i).reduce("", String::concat);
+    }
+
+    /** Sends units in one pipeline to a primary and to the reference, and compares the replies. */
+    void write(List<Unit> units, RespClient primary) throws IOException {
+        contents = null;
+        for (Unit unit : units) {
+            unit.send(primary, 0);
+            unit.only(command -> !command.isOfModule()).send(toRedis, SHIFT_MILLIS);
+            unit.only(Unit.Command::isOfModule).send(toModules, SHIFT_MILLIS);
+        }
+        for (RespClient client : List.of(primary, toRedis, toModules)) {
+            client.flush();
+        }
+        for (Unit unit : units) {
+            Iterator<String> actual = unit.receive(primary).iterator();
+            Iterator<String> ofRedis =
+                    unit.only(command -> !command.isOfModule()).receive(toRedis).iterator();
+            Iterator<String> ofModules =
+                    unit.only(Unit.Command::isOfModule).receive(toModules).iterator();
+            for (Unit.Command command : unit.commands()) {
+                assertEquals(
+                        (command.isOfModule() ? ofModules : ofRedis).next(),
+                        actual.next(),
+                        () -> "the reply to " + command + " in the form " + unit.form());
+            }
+        }
+    }
+
+    /** Deletes the keys and fields that are due at a time of the nodes' clock. */
+    void expire(long nowMillis) throws IOException {
+        contents = null;
+        for (Node node : List.of(redis, modules)) {
+            try (RespClient client = node.connect()) {
+                for (int db = 0; db < DATABASES; db++) {
+                    client.succeed("SELECT", db);
+                    client.succeed("EVAL", EXPIRE, 0, nowMillis + SHIFT_MILLIS);
+                }
+            }
+        }
+    }
+
+    /** Requires that a node has the same keys, values and expiry times. */
+    void verify(Node node, String role) throws IOException {
+        if (contents == null) {
+            contents = read(redis, SHIFT_MILLIS);
+            contents.putAll(read(modules, SHIFT_MILLIS));
+        }
+        Map<String, String> actual = read(node, 0);
+        Set<String> reads = new TreeSet<>(contents.keySet());
+        reads.addAll(actual.keySet());
+        for (String read : reads) {
+            assertEquals(contents.get(read), actual.get(read), () -> read + " on the " + role + " " + node);
+        }
+    }
+
+    /** Waits until a node counts as many keys, and as many with a TTL, which takes its primary's active expiry. */
+    void awaitCounts(Node node) throws IOException {
+        List<Long> expected = counts(redis, modules);
+        Await.awaitText(expected.toString(), () -> counts(node).toString());
+    }
+
+    private static List<Long> counts(Node... nodes) throws IOException {
+        long[] counts = new long[2 * DATABASES];
+        for (Node node : nodes) {
+            String info = node.text("INFO", "keyspace");
+            for (int db = 0; db < DATABASES; db++) {
+                String[] parts = Await.field(info, "db" + db).split("[=,]");
+                if (parts.length > 1) {
+                    counts[2 * db] += Long.parseLong(parts[1]);
+                    counts[2 * db + 1] += Long.parseLong(parts[3]);
+                }
+            }
+        }
+        return Arrays.stream(counts).boxed().toList();
+    }
+
+    /** Returns the reply to each read of each key. */
+    private static Map<String, String> read(Node node, long shiftMillis) throws IOException {
+        Map<String, String> replies = new TreeMap<>();
+        try (RespClient client = node.connect()) {
+            for (int db = 0; db < DATABASES; db++) {
+                client.succeed("SELECT", db);
+                List<String> reads = new ArrayList<>();
+                for (Object name : client.list("KEYS", "*")) {
+                    String key = Latin1.text((byte[]) name);
+                    reads.add("PEXPIRETIME " + key);
+                    READS.forEach((prefixes, templates) -> templates.stream()
+                            .filter(template -> prefixes.indexOf(key.charAt(0)) >= 0)
+                            .forEach(template -> reads.add(template.replace("=", key))));
+                }
+                for (String read : reads) {
+                    client.send((Object[]) read.split(" "));
+                }
+                client.flush();
+                for (String read : reads) {
+                    replies.put(read + " in database " + db, normalized(read, client.receive(), shiftMillis));
+                }
+            }
+        }
+        return replies;
+    }
+
+    private static String normalized(String read, @Nullable Object reply, long shiftMillis) {
+        if (read.contains("PEXPIRETIME")) {
+            List<?> times = reply instanceof List<?> list ? list : Collections.singletonList(reply);
+            return times.stream()
+                    .map(time -> time instanceof Long millis && millis > 0 ? millis - shiftMillis : time)
+                    .toList()
+                    .toString();
+        }
+        if (reply instanceof List<?> elements && (read.startsWith("HGETALL") || read.startsWith("SMEMBERS"))) {
+            int step = read.startsWith("HGETALL") ? 2 : 1;
+            return IntStream.range(0, elements.size() / step)
+                    .mapToObj(i -> Endpoint.format(elements.subList(i * step, (i + 1) * step)))
+                    .sorted()
+                    .toList()
+                    .toString();
+        }
+        return Endpoint.format(reply);
+    }
+}

@@ -1,0 +1,217 @@
+package io.cairn.server.swarm;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.crash.DirectoryHealth;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The run of one seed, with a primary and a replica. In each round the replica may lag, the primary gets writes, time may
+ * pass, and faults intervene. A node that has replayed writes must have the data of the {@link Reference}.
+ *
+ * <p>The clock of the nodes begins in the past, so that their TTLs have also passed for a restore. It advances in steps of
+ * an hour, and every TTL ends shortly before such a step.
+ */
+final class Swarm {
+    private static final Logger LOG = LoggerFactory.getLogger(Swarm.class);
+    private static final long HOUR_MILLIS = 3_600_000;
+    private static final List<Integer> TTL_HOURS = List.of(1, 1, 2, 4, 10_000);
+
+    private final Random random;
+    private final Reference reference;
+    private final Writes writes;
+    private Member primary;
+    private Member replica;
+    private long hourMillis = Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
+
+    /** @param trace the file to which all replays append their mechanisms */
+    Swarm(Testbed testbed, long seed, Path trace) throws IOException {
+        random = new Random(seed);
+        reference = new Reference(testbed);
+        writes = new Writes(
+                random, () -> hourMillis + TTL_HOURS.get(random.nextInt(TTL_HOURS.size())) * HOUR_MILLIS - 60_000);
+        primary = new Member(testbed, trace, random, LOG::info);
+        replica = new Member(testbed, trace, random, LOG::info);
+    }
+
+    void run(int rounds) throws IOException, InterruptedException {
+        passAnHour();
+        primary.start(null);
+        write(writes.creation());
+        replica.start(primary);
+        awaitApplied();
+        for (int round = 1; round <= rounds; round++) {
+            LOG.info("round {}", round);
+            round();
+        }
+        reference.verify(primary.node, "primary");
+        for (Member member : List.of(replica, primary)) {
+            member.node.stop();
+            DirectoryHealth.require(member.node.directory());
+        }
+    }
+
+    private void round() throws IOException, InterruptedException {
+        for (Member member : List.of(primary, replica)) {
+            if (happens(85, "flushing " + member.node)) {
+                member.flush();
+            }
+        }
+        if (happens(40, "killing the replica")) {
+            replica.crash();
+        } else if (happens(25, "stopping the replica")) {
+            replica.node.stop();
+        }
+        boolean isHeld = happens(70, "holding the applier");
+        replica.controls.gate(isHeld ? Controls.Gate.HELD : Controls.Gate.OPEN);
+
+        write(writes.round());
+        if (happens(70, "an hour passes")) {
+            passAnHour();
+        }
+        if (happens(15, "more writes follow")) {
+            write(writes.round());
+        }
+
+        if (happens(25, "killing the primary")) {
+            primary.crash();
+            if (happens(50, "an hour passes")) {
+                passAnHour();
+            }
+            primary.start(null);
+            reference.verify(primary.node, "recovered primary");
+        }
+        if (!replica.node.isAlive()) {
+            bringBackReplica();
+        }
+        if (isHeld) {
+            releaseApplier();
+        }
+        if (happens(10, "killing the replica while it applies")) {
+            Thread.sleep(random.nextInt(300));
+            restartReplica();
+        }
+        if (happens(5, "failing over")) {
+            awaitReceived();
+            failOver();
+        }
+        verify();
+    }
+
+    private boolean happens(int percent, String event) {
+        boolean happens = random.nextInt(100) < percent;
+        if (happens) {
+            LOG.info(event);
+        }
+        return happens;
+    }
+
+    private void passAnHour() throws IOException {
+        hourMillis += HOUR_MILLIS;
+        long offsetMillis = hourMillis - System.currentTimeMillis();
+        primary.controls.offsetMillis(offsetMillis);
+        replica.controls.offsetMillis(offsetMillis);
+        reference.expire(hourMillis);
+    }
+
+    private void write(List<Unit> units) throws IOException {
+        LOG.info("sending {} writes", units.size());
+        int maxDepth = random.nextBoolean() ? 30 : 300;
+        try (RespClient client = primary.node.connect()) {
+            for (int from = 0, to; from < units.size(); from = to) {
+                to = Math.min(units.size(), from + 1 + random.nextInt(maxDepth));
+                reference.write(units.subList(from, to), client);
+            }
+        }
+    }
+
+    private void bringBackReplica() throws IOException {
+        boolean isRestored = happens(20, "restoring the replica from the primary's archive");
+        if (isRestored) {
+            replica.restoreFrom(primary);
+        } else if (happens(15, "emptying the replica")) {
+            replica.wipe();
+        }
+        replica.start(primary);
+        if (isRestored) {
+            awaitReceived();
+            assertEquals("0", replica.infoOr("link_full_resyncs", ""), "a full resync would hide a wrong restore");
+        }
+    }
+
+    /** Lets the applier continue with the whole backlog, or leaves that to a promotion or to a restart. */
+    private void releaseApplier() throws IOException, InterruptedException {
+        awaitReceived();
+        Thread.sleep(random.nextInt(400)); // Old rows follow the commands, and may or may not be in time.
+        if (happens(45, "the applier fails")) {
+            replica.controls.gate(Controls.Gate.FAILS);
+            if (happens(85, "failing over")) {
+                failOver();
+            } else {
+                restartReplica();
+            }
+        }
+        replica.controls.gate(Controls.Gate.OPEN);
+    }
+
+    private void restartReplica() throws IOException {
+        replica.crash();
+        replica.controls.gate(Controls.Gate.OPEN);
+        replica.start(primary);
+    }
+
+    /** The replica has received every write of the test, so it must not lose any. */
+    private void failOver() throws IOException {
+        primary.crash();
+        replica.node.promote();
+        replica.controls.gate(Controls.Gate.OPEN);
+        Member former = primary;
+        primary = replica;
+        replica = former;
+        reference.verify(primary.node, "promoted replica");
+        replica.start(primary);
+    }
+
+    private void verify() throws IOException {
+        reference.awaitCounts(primary.node);
+        awaitApplied();
+        reference.verify(replica.node, "replica");
+        reference.awaitCounts(replica.node);
+        for (Member member : List.of(primary, replica)) {
+            assertEquals("", member.infoOr("diverged_reason", ""), "the divergence of " + member.node);
+            assertTrue(!member.node.log().contains("ignoring replay hints"), member.node + " has contradicted a hint");
+        }
+    }
+
+    private void awaitReceived() throws IOException {
+        awaitOffset("slave_read_repl_offset");
+    }
+
+    private void awaitApplied() throws IOException {
+        awaitOffset("slave_repl_offset");
+    }
+
+    private void awaitOffset(String field) throws IOException {
+        String ofPrimary = primary.node.info();
+        long end = Long.parseLong(Await.field(ofPrimary, "master_repl_offset"));
+        String[] info = {""};
+        Await.await(() -> field + " " + end + " in\n" + info[0], () -> {
+            assertTrue(replica.node.isRunning());
+            info[0] = replica.node.info();
+            assertEquals("", Await.field(info[0], "apply_stopped_reason"), "the replay has stopped");
+            return Await.field(info[0], "master_link_status").equals("up")
+                    && Await.field(info[0], "master_replid").equals(Await.field(ofPrimary, "master_replid"))
+                    && Long.parseLong(Await.field(info[0], field)) >= end;
+        });
+    }
+}

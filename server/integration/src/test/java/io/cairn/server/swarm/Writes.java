@@ -1,0 +1,257 @@
+package io.cairn.server.swarm;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Draws writes of all types from a list of templates. Each round has its own subset of them, since a uniform mix would
+ * seldom have the long runs of one command that some mechanisms need.
+ *
+ * <p>A template has commands that are separated by semicolons, and these placeholders:
+ *
+ * <pre>
+ *   s: d: h: ...  a key with that prefix        =    the key that was drawn last
+ *   %n            a number below 1,000          %r   a rank from -100 to 99
+ *   %f            one of 40 fields              %m   one of 3,000 members
+ *   %v, %V        a short and a long value      %T   an expiry time
+ *   {N words}     the words, up to N times
+ * </pre>
+ */
+final class Writes {
+    /** The number of keys with each prefix. A capital letter stands for large values. */
+    private static final Map<Character, Integer> KEYS = Map.ofEntries(
+            Map.entry('s', 1600),
+            Map.entry('n', 1200),
+            Map.entry('d', 200),
+            Map.entry('S', 3),
+            Map.entry('p', 4),
+            Map.entry('h', 40),
+            Map.entry('H', 2),
+            Map.entry('l', 20),
+            Map.entry('L', 2),
+            Map.entry('e', 20),
+            Map.entry('E', 2),
+            Map.entry('z', 20),
+            Map.entry('Z', 2),
+            Map.entry('x', 4),
+            Map.entry('j', 20),
+            Map.entry('b', 3));
+
+    /** Each of these creates a key, and runs once for each key at the start. */
+    private static final List<String> CREATIONS = List.of(
+            "SET s: %v",
+            "INCRBY n: %n",
+            "SET d: %V",
+            "SETRANGE S: %n00 %V",
+            "PFADD p: {50 %m}",
+            "HSET h: {30 %f %v%v%v%v%v}",
+            "HSET H: {400 %m %v}",
+            "RPUSH l: {40 %v}",
+            "RPUSH L: {400 %v%v}",
+            "SADD e: {60 %n}",
+            "SADD E: {400 %m}",
+            "ZADD z: {60 %n %f%v}",
+            "ZADD Z: {400 %n %m}",
+            "XADD x: 1-* %f %v; XGROUP CREATE = g 0",
+            "JSON.SET j: $ {\"n\":%n,\"a\":[],\"t\":\"%V\"}",
+            "BF.MADD b: {30 %m}");
+
+    private static final List<String> UPDATES = List.of(
+            "SET s: %v PXAT %T",
+            "SET s: %v KEEPTTL",
+            "SET s: %V",
+            "SET s: %v NX",
+            "MSET {20 s: %v}",
+            "GETDEL s:",
+            "DEL s: n: d:",
+            "SET s: %v PXAT %T; PERSIST =",
+            "PEXPIREAT n: %T; INCR =; PEXPIREAT = %T",
+            "INCRBYFLOAT n: 1",
+            "INCR d:",
+            "APPEND d: %v",
+            "SETRANGE d: %n %v",
+            "SETBIT d: %n 1",
+            "SET d: %V PXAT %T",
+            "PEXPIREAT d: %T; APPEND = %v",
+            "GETEX d: PERSIST",
+            "RENAME d: d:",
+            "COPY d: s: REPLACE",
+            "APPEND S: %v",
+            "SETBIT S: %n000 1",
+            "BITOP XOR S: S: d:",
+            "PFMERGE p: p:",
+            "HSET h: %f %v",
+            "HSET h: %f %V",
+            "HINCRBY h: count %n",
+            "HDEL h: {3 %f}",
+            "HPEXPIREAT h: %T FIELDS 2 %f %f",
+            "HSETEX h: PXAT %T FIELDS 1 f1 %v; HPERSIST = FIELDS 1 f1",
+            "PEXPIREAT h: %T; HSET = %f %v",
+            "PERSIST h:",
+            "RENAME h: h:",
+            "HDEL H: {200 %m}",
+            "COPY H: H: REPLACE",
+            "LPUSH l: %V",
+            "LPOP l: 5",
+            "LSET l: %r %v",
+            "LMOVE L: l: LEFT RIGHT",
+            "LTRIM l: 0 60",
+            "LTRIM L: %n -2",
+            "LINSERT L: BEFORE %v %v",
+            "LREM L: 0 %v",
+            "SADD e: %v",
+            "SREM e: {20 %n}",
+            "SMOVE E: e: %m",
+            "SREM E: {300 %m}",
+            "SINTERSTORE e: e: e:",
+            "SUNIONSTORE E: E: e:",
+            "ZINCRBY z: %n %f",
+            "ZPOPMIN z: 4",
+            "ZPOPMAX Z: %n",
+            "ZREMRANGEBYSCORE Z: %n %n",
+            "ZREMRANGEBYRANK z: %r %r",
+            "ZRANGESTORE z: Z: 0 90",
+            "ZUNIONSTORE Z: 2 Z: z: AGGREGATE MAX",
+            "GEOADD z: 7.%n 46.%n %f",
+            "PEXPIREAT Z: %T; ZADD = %n %m; PERSIST =",
+            "PEXPIREAT l: %T",
+            "UNLINK e: z: l:",
+            "XADD x: MAXLEN %n 1-* %f %V",
+            "XREADGROUP GROUP g %f COUNT 20 STREAMS x: >",
+            "XACK x: g {30 1-%n}",
+            "XDEL x: {5 1-%n}",
+            "XTRIM x: MAXLEN 30",
+            "XGROUP DELCONSUMER x: g %f",
+            "JSON.NUMINCRBY j: $.n %n",
+            "JSON.ARRAPPEND j: $.a \"%v\"",
+            "JSON.SET j: $.%f \"%V\"",
+            "JSON.DEL j: $.%f",
+            "PEXPIREAT j: %T",
+            "BF.ADD b: %m",
+            "PEXPIREAT b: %T",
+            "MOVE d: 1",
+            "SELECT 1; APPEND d: %v; DEL d:; SELECT 0");
+
+    /** These exclude all other batches, so they are drawn rarely. */
+    private static final List<String> EXCLUSIVE = List.of("SWAPDB 1 2", "SELECT 2; FLUSHDB; SELECT 0");
+
+    /** Most commands of a round are some of these: sessions, counters, and small changes of long values. */
+    private static final List<String> FREQUENT =
+            List.of("SET s: %v", "SET s: %v PXAT %T", "PEXPIREAT s: %T", "INCR n:", "APPEND d: %v", "HSET h: %f %v");
+
+    private static final Pattern REPETITION = Pattern.compile("\\{(\\d+) ([^}]*)}");
+    private static final Pattern PLACEHOLDER = Pattern.compile("%[a-zV]");
+
+    private final Random random;
+    private final LongSupplier expiryTimes;
+    private String lastKey = "";
+    private double hotShare; // of the accesses, which go to two keys of each prefix
+    private int nextKey = -1; // while the keys are created
+
+    Writes(Random random, LongSupplier expiryTimes) {
+        this.random = random;
+        this.expiryTimes = expiryTimes;
+    }
+
+    /** Returns the writes that create every key. */
+    List<Unit> creation() {
+        List<Unit> units = new ArrayList<>();
+        for (String template : CREATIONS) {
+            for (nextKey = 0; nextKey < KEYS.get(template.charAt(template.indexOf(':') - 1)); nextKey++) {
+                units.addAll(singles(expand(template)));
+            }
+        }
+        nextKey = -1;
+        return units;
+    }
+
+    /** Returns the writes of one round. */
+    List<Unit> round() {
+        List<String> mix = new ArrayList<>();
+        int rarity = 1 + random.nextInt(6);
+        Stream.concat(CREATIONS.stream(), UPDATES.stream())
+                .filter(template -> random.nextInt(rarity) == 0)
+                .forEach(mix::add);
+        List<String> frequent = new ArrayList<>();
+        for (int i = random.nextInt(10); i >= 0; i--) {
+            frequent.add(oneOf(FREQUENT));
+        }
+        double otherShare = mix.isEmpty() ? 0 : oneOf(List.of(0.03, 0.15, 0.6));
+        double unitShare = oneOf(List.of(0.002, 0.02, 0.2));
+        double exclusiveShare = oneOf(List.of(0.0, 0.0005, 0.004));
+        hotShare = oneOf(List.of(0.0, 0.0, 0.2));
+        int maxUnitSize = oneOf(List.of(4, 40, 400, 400));
+
+        List<Unit> units = new ArrayList<>();
+        for (int left = otherShare > 0.5 ? 1000 : oneOf(List.of(1500, 3000, 5000)); left > 0; ) {
+            boolean isSingle = random.nextDouble() >= unitShare;
+            List<Unit.Command> commands = new ArrayList<>();
+            for (int i = isSingle ? 0 : random.nextInt(maxUnitSize); i >= 0; i--, left--) {
+                double kind = random.nextDouble();
+                commands.addAll(expand(oneOf(kind < exclusiveShare ? EXCLUSIVE : kind < otherShare ? mix : frequent)));
+            }
+            if (isSingle) {
+                units.addAll(singles(commands));
+            } else {
+                units.add(new Unit(random.nextBoolean() ? Unit.Form.TRANSACTION : Unit.Form.SCRIPT, commands));
+            }
+        }
+        return units;
+    }
+
+    private static List<Unit> singles(List<Unit.Command> commands) {
+        return commands.stream()
+                .map(command -> new Unit(Unit.Form.SINGLE, List.of(command)))
+                .toList();
+    }
+
+    private List<Unit.Command> expand(String template) {
+        boolean isOfModule = template.contains(" j:") || template.contains(" b:");
+        String repeated = REPETITION.matcher(template).replaceAll(group -> {
+            int count = 1 + random.nextInt(Integer.parseInt(group.group(1)));
+            return Matcher.quoteReplacement((" " + group.group(2)).repeat(count).trim());
+        });
+        return Stream.of(repeated.split("; "))
+                .map(command -> new Unit.Command(
+                        Stream.of(command.split(" ")).map(this::word).toList(), isOfModule))
+                .toList();
+    }
+
+    private Object word(String word) {
+        if (word.equals("%T")) {
+            return expiryTimes.getAsLong();
+        } else if (word.length() == 2 && word.charAt(1) == ':') {
+            lastKey = word + (nextKey >= 0 ? nextKey : keyNumber(KEYS.get(word.charAt(0))));
+            return lastKey;
+        } else if (word.equals("=")) {
+            return lastKey;
+        }
+        return word.indexOf('%') < 0 ? word : PLACEHOLDER.matcher(word).replaceAll(mark -> value(mark.group()));
+    }
+
+    private int keyNumber(int keys) {
+        return random.nextInt(random.nextDouble() < hotShare ? 2 : keys);
+    }
+
+    private String value(String placeholder) {
+        return switch (placeholder) {
+            case "%n" -> Integer.toString(1 + random.nextInt(999));
+            case "%r" -> Integer.toString(random.nextInt(200) - 100);
+            case "%f" -> "f" + random.nextInt(40);
+            case "%m" -> "m" + random.nextInt(3000);
+            case "%v" -> ("v" + random.nextInt(30)).repeat(1 + random.nextInt(6));
+            case "%V" -> ("V" + Integer.toHexString(random.nextInt())).repeat(oneOf(List.of(40, 100, 300, 300, 1100)));
+            default -> throw new IllegalArgumentException(placeholder);
+        };
+    }
+
+    private <T> T oneOf(List<T> values) {
+        return values.get(random.nextInt(values.size()));
+    }
+}
