@@ -1,6 +1,7 @@
 package io.cairn.engine.rows;
 
 import io.cairn.platform.heap.HeapLimit;
+import io.cairn.platform.threads.RunQueue;
 import io.cairn.platform.time.CallLatency;
 import io.cairn.platform.time.Stopwatch;
 import java.util.Map;

@@ -1,5 +1,7 @@
 package io.cairn.engine.rows;
 
+import io.cairn.platform.threads.ElasticPool;
+
 /**
  * The threads that prefetch the rows of a store, and the measurements that determine their number.
  *

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows;
 
+import io.cairn.platform.threads.ElasticPool;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 

@@ -2,7 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.rows.ElasticPool;
+import io.cairn.platform.threads.ElasticPool;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;

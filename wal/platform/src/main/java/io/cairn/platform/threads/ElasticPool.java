@@ -1,6 +1,5 @@
-package io.cairn.engine.rows;
+package io.cairn.platform.threads;
 
-import io.cairn.platform.threads.Threads;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -1,4 +1,4 @@
-package io.cairn.engine.rows;
+package io.cairn.platform.threads;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

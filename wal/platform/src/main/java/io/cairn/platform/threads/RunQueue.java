@@ -1,4 +1,4 @@
-package io.cairn.engine.rows;
+package io.cairn.platform.threads;
 
 import java.io.FileInputStream;
 import java.io.IOException;
@@ -10,11 +10,11 @@ import java.nio.charset.StandardCharsets;
  *
  * <p><i>Thread-safe.</i>
  */
-final class RunQueue {
+public final class RunQueue {
     private RunQueue() {}
 
     /** The total since the thread started, or 0 if the kernel does not report it. */
-    static long waitedNanos() {
+    public static long waitedNanos() {
         byte[] line = new byte[64];
         try (InputStream in = new FileInputStream("/proc/thread-self/schedstat")) {
             // The fields are the CPU time, the waiting time and the number of time slices.
