@@ -1,5 +1,6 @@
 package io.cairn.engine;
 
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.engine.directory.AccessSource;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
@@ -29,7 +30,6 @@ import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.platform.files.DiskCalls;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.CommitLog;

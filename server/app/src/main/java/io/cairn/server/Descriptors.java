@@ -1,6 +1,6 @@
 package io.cairn.server;
 
-import io.cairn.engine.rows.rocks.OpenFiles;
+import io.cairn.engine.budget.OpenFiles;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;

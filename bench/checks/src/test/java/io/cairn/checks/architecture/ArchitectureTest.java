@@ -115,6 +115,7 @@ class ArchitectureTest {
      * is listed. Names are relative to {@code io.cairn}.
      */
     private static final List<Arrow> ARROWS = List.of(
+            new Arrow("engine.budget"),
             new Arrow("engine.entry"),
             new Arrow("engine.resp"),
             new Arrow("engine.rows"),
@@ -129,7 +130,7 @@ class ArchitectureTest {
                     "engine.rows.cache",
                     "engine.rows.rocks"),
             new Arrow("engine.rows.memory", "engine.rows"),
-            new Arrow("engine.rows.rocks", "engine.rows", "engine.rows.buffer"),
+            new Arrow("engine.rows.rocks", "engine.budget", "engine.rows", "engine.rows.buffer"),
             new Arrow("engine.keyspace", "engine.entry", "engine.rows"),
             new Arrow("engine.keyspace.lock", "engine.rows"),
             new Arrow("engine.keyspace.event", "engine.keyspace", "engine.rows"),

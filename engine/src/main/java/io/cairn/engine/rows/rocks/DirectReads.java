@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.budget.OpenFiles;
 import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;

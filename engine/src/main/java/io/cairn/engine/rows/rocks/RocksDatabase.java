@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.budget.MachineMemory;
+import io.cairn.engine.budget.OpenFiles;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskReads;

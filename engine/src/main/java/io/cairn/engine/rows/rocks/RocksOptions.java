@@ -1,5 +1,8 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.budget.CompactionLimits;
+import io.cairn.engine.budget.MemoryBudget;
+import io.cairn.engine.budget.OpenFiles;
 import io.cairn.engine.rows.MemoryPool;
 import java.util.Locale;
 
@@ -43,13 +46,6 @@ public record RocksOptions(
     /** A flush takes up to a quarter of the CPU time of writes, and spends part of its time waiting for syncs. */
     private static final int JOBS_PER_FLUSH_THREAD = 2;
 
-    /** The intent record of a flush has room for this many files per column family. */
-    static final int MAX_FLUSH_THREADS = 8;
-
-    /** With direct reads, one subcompaction works while another waits. */
-    static final int MIN_SUBCOMPACTIONS = 2;
-
-    static final int MAX_SUBCOMPACTIONS = 4;
     private static final int JOBS_PER_SUBCOMPACTION = 4;
     private static final int MANY_OPEN_FILES = 1 << 15;
 
@@ -138,21 +134,21 @@ public record RocksOptions(
 
     /** The number of threads among which a flush can be divided. */
     public int flushThreads() {
-        int threads = Math.max(1, Math.min(MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));
+        int threads = Math.max(1, Math.min(CompactionLimits.MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));
         return maxOpenFiles == -1 ? threads : Math.min(threads, maxOpenFiles / OPEN_FILES_PER_FLUSH_THREAD);
     }
 
     /** The threads of one compaction out of level 0. Each opens all its files, so more need a high limit of open files. */
     int subcompactions() {
         int wanted = openFilesLimit() >= MANY_OPEN_FILES
-                ? Math.min(MAX_SUBCOMPACTIONS, backgroundJobs / JOBS_PER_SUBCOMPACTION)
+                ? Math.min(CompactionLimits.MAX_SUBCOMPACTIONS, backgroundJobs / JOBS_PER_SUBCOMPACTION)
                 : 0;
-        return Math.min(backgroundJobs, Math.max(MIN_SUBCOMPACTIONS, wanted));
+        return Math.min(backgroundJobs, Math.max(CompactionLimits.MIN_SUBCOMPACTIONS, wanted));
     }
 
     /** Whether there are enough descriptors for {@link DirectReads#COMPACTIONS}. */
     boolean canCompactDirectly(OpenFiles shares) {
-        return flushThreads() * subcompactions() * RocksTuning.LEVEL_0_MAX_FILES <= shares.forCompactions();
+        return flushThreads() * subcompactions() * CompactionLimits.LEVEL_0_MAX_FILES <= shares.forCompactions();
     }
 
     /** The size from which the rows of a column family in one flush are worth an SST file. */

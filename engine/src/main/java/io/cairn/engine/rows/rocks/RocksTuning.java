@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.budget.CompactionLimits;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
@@ -70,7 +71,6 @@ public final class RocksTuning implements AutoCloseable {
     /** Every read checks these files, and more of them make writes no faster. */
     private static final int LEVEL_0_FILES = 12;
 
-    static final int LEVEL_0_MAX_FILES = 96;
     private static final int LEVEL_0_MEMTABLES = 6;
 
     /** The options that {@link LevelSizer} changes or relies on. */
@@ -307,7 +307,9 @@ public final class RocksTuning implements AutoCloseable {
      * unless that would leave a file less than 16 KiB.
      */
     private long compactionReadaheadBytes() {
-        int files = subcompactions() * LEVEL_0_MAX_FILES * (purpose == Purpose.LIVE ? options.flushThreads() : 1);
+        int files = subcompactions()
+                * CompactionLimits.LEVEL_0_MAX_FILES
+                * (purpose == Purpose.LIVE ? options.flushThreads() : 1);
         return Math.min(2 << 20, Math.max(16 << 10, options.blockCacheBytes() / 2 / files));
     }
 
@@ -386,7 +388,7 @@ public final class RocksTuning implements AutoCloseable {
         set(names, "max_bytes_for_level_base", Math.max(64 << 20, LEVEL_0_MEMTABLES * options.writeBufferBytes()));
         // CompactionPacer throttles writers long before these are reached.
         set(names, "level0_slowdown_writes_trigger", 64);
-        set(names, "level0_stop_writes_trigger", LEVEL_0_MAX_FILES);
+        set(names, "level0_stop_writes_trigger", CompactionLimits.LEVEL_0_MAX_FILES);
         set(names, "compression_per_level", compressionPerLevel());
         OptionString configured = new OptionString(options.familyOptions());
         if (!configured.has("compression_per_level")) {

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadOptions;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowRange;
-import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.io.File;
 import java.nio.ByteBuffer;

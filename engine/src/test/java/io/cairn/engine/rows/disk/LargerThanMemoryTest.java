@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;
@@ -18,7 +19,6 @@ import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.rocks.DirectReads;
-import io.cairn.engine.rows.rocks.MachineMemory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.threads.Threads;
 import java.io.File;

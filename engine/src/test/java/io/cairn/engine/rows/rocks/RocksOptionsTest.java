@@ -2,6 +2,8 @@ package io.cairn.engine.rows.rocks;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MachineMemory;
+import io.cairn.engine.budget.MemoryBudget;
 import org.junit.jupiter.api.Test;
 
 class RocksOptionsTest {

@@ -1,7 +1,7 @@
 package io.cairn.server.launch;
 
-import io.cairn.engine.rows.rocks.MachineMemory;
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.engine.budget.MachineMemory;
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.platform.Platform;
 import io.cairn.server.config.PipedFiles;
 import java.io.File;

@@ -1,6 +1,7 @@
 package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.Limits;
@@ -10,7 +11,6 @@ import io.cairn.engine.maintenance.Scrubber;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.rows.rocks.OptionString;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.Platform;

@@ -1,6 +1,6 @@
 package io.cairn.server.info;
 
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;

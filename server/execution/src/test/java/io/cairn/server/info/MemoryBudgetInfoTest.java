@@ -2,7 +2,7 @@ package io.cairn.server.info;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.engine.budget.MemoryBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import java.lang.management.ManagementFactory;

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.rocks.MemoryBudget;
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.Main;
 import io.cairn.testing.LiveDirectory;

@@ -1,6 +1,6 @@
 package io.cairn.server.search.lucene;
 
-import io.cairn.engine.rows.rocks.OpenFiles;
+import io.cairn.engine.budget.OpenFiles;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

@@ -1,5 +1,6 @@
 package io.cairn.server.rdb.report;
 
+import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.EntrySink;
@@ -9,7 +10,6 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.RowLimits;
-import io.cairn.engine.rows.rocks.MemoryBudget;
 import io.cairn.engine.sizing.DryLoad;
 import io.cairn.server.command.CommandException;
 import io.cairn.snapshot.rdb.RdbEvents;

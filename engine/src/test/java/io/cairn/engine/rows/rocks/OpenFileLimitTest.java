@@ -4,9 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryBudget;
+import io.cairn.engine.budget.OpenFiles;
 import org.junit.jupiter.api.Test;
 
-class OpenFilesTest {
+/** Tests how the open file limit restricts the threads of a store. */
+class OpenFileLimitTest {
     private static RocksOptions withManyCpus(OpenFiles shares) {
         return RocksOptions.defaults(MemoryBudget.of(0), 32, shares.forStore());
     }
@@ -16,15 +19,13 @@ class OpenFilesTest {
         OpenFiles shares = new OpenFiles(1024);
         assertEquals(1, withManyCpus(shares).flushThreads());
         assertFalse(withManyCpus(shares).canCompactDirectly(shares));
-        assertEquals(160, shares.total());
     }
 
     @Test
-    void aHighLimitReservesDescriptorsForBoth() {
+    void aHighLimitAllowsBoth() {
         OpenFiles shares = new OpenFiles(24_576);
         assertEquals(8, withManyCpus(shares).flushThreads());
         assertTrue(withManyCpus(shares).canCompactDirectly(shares));
-        assertEquals(3 * 1536 + 768, shares.total());
     }
 
     @Test

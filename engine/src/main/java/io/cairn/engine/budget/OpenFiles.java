@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.budget;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
@@ -11,16 +11,18 @@ import java.lang.management.ManagementFactory;
  * @param limit the limit of the process ({@code ulimit -n})
  */
 public record OpenFiles(long limit) {
-    static final int MIN_FOR_STORE = 64;
-    static final int MAX_FOR_STORE = 1 << 20;
+    public static final int MIN_FOR_STORE = 64;
+    public static final int MAX_FOR_STORE = 1 << 20;
 
     /**
      * With direct reads, each subcompaction opens the files of level 0 again, beyond RocksDB's own limit. For one flush thread, this covers one column family at its stop trigger, or all of them at their compaction trigger.
      */
-    private static final int MIN_DIRECT_READERS = RocksOptions.MIN_SUBCOMPACTIONS * RocksTuning.LEVEL_0_MAX_FILES;
+    private static final int MIN_DIRECT_READERS =
+            CompactionLimits.MIN_SUBCOMPACTIONS * CompactionLimits.LEVEL_0_MAX_FILES;
 
-    private static final int MAX_DIRECT_READERS =
-            RocksOptions.MAX_FLUSH_THREADS * RocksOptions.MAX_SUBCOMPACTIONS * RocksTuning.LEVEL_0_MAX_FILES;
+    private static final int MAX_DIRECT_READERS = CompactionLimits.MAX_FLUSH_THREADS
+            * CompactionLimits.MAX_SUBCOMPACTIONS
+            * CompactionLimits.LEVEL_0_MAX_FILES;
 
     private static final int STORE_PART = 16;
     private static final int INDEXES_PART = 32;
@@ -39,7 +41,7 @@ public record OpenFiles(long limit) {
     }
 
     /** Returns the number of files for the direct reads of compactions, which is 0 if they would not suffice. */
-    int forCompactions() {
+    public int forCompactions() {
         return Math.min(MAX_DIRECT_READERS, forStore() / MIN_DIRECT_READERS * MIN_DIRECT_READERS);
     }
 

@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.budget;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
 import io.cairn.engine.rows.MemoryPool;
@@ -129,7 +129,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         }
     }
 
-    static MemoryBudget of(long configured, MachineMemory machine, long heapBytes, int cpus) {
+    public static MemoryBudget of(long configured, MachineMemory machine, long heapBytes, int cpus) {
         requireAvailable(configured, machine);
         long minBytes = PROCESS_BYTES + heapBytes + MIN_BESIDE_HEAP_BYTES;
         if (configured != 0 && configured < minBytes) {
@@ -181,7 +181,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     }
 
     /** The size of the block cache for a store whose filters and indexes need all they can get. */
-    long maxBlockCacheBytes() {
+    public long maxBlockCacheBytes() {
         return poolBytes / 3 * 2;
     }
 
@@ -191,12 +191,12 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     }
 
     /** The size of one memtable. There are two, and each may exceed this size by a quarter. */
-    long memtableBytes() {
+    public long memtableBytes() {
         return writeBufferBytes * 2 / 5;
     }
 
     /** The largest memtable size that leaves enough heap and direct memory for other uses. */
-    static long maxMemtableBytes() {
+    public static long maxMemtableBytes() {
         return Math.min(maxDirectBytes() / 16, HeapLimit.MEMTABLE.bytes());
     }
 
@@ -204,12 +204,12 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
      * The row cache's share of direct memory. The rest is needed for loading and for a store that replaces the current
      * one.
      */
-    static long maxRowCacheBytes(long directBytes) {
+    public static long maxRowCacheBytes(long directBytes) {
         return directBytes / 5 * 3;
     }
 
     /** This JVM's limit on direct buffer memory. */
-    static long maxDirectBytes() {
+    public static long maxDirectBytes() {
         HotSpotDiagnosticMXBean flags = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
         long bytes = flags == null
                 ? 0

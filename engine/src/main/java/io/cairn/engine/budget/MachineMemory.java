@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.budget;
 
 import com.sun.management.OperatingSystemMXBean;
 import java.io.File;
