@@ -2,8 +2,8 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
-import io.cairn.engine.keyspace.batch.RowFetch;
-import io.cairn.engine.types.ElementFetch;
+import io.cairn.engine.keyspace.batch.RowToucher;
+import io.cairn.engine.types.ElementToucher;
 import io.cairn.platform.time.Stopwatch;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -63,12 +63,12 @@ public interface CommandExecutor {
      *
      * @return whether the command also names {@linkplain #touchElements elements}
      */
-    default boolean touchKey(byte[][] args, RowFetch into) {
+    default boolean touchKey(byte[][] args, RowToucher into) {
         return false;
     }
 
     /** Adds the elements that the command looks up to those that are touched. The command may be invalid. */
-    default void touchElements(byte[][] args, ElementFetch into) {}
+    default void touchElements(byte[][] args, ElementToucher into) {}
 
     /** Passes each key of the command and its database to {@code each}. {@code db} is the selected database. */
     void keys(int db, byte[][] args, ObjIntConsumer<byte[]> each);

@@ -1,9 +1,9 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.keyspace.batch.RowFetch;
+import io.cairn.engine.keyspace.batch.RowToucher;
 import io.cairn.engine.resp.ProtocolException;
-import io.cairn.engine.types.ElementFetch;
+import io.cairn.engine.types.ElementToucher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -33,8 +33,8 @@ final class CommandLookahead {
     private final EngineContext context;
     private final CommandExecutor executor;
     private final int groupCommands;
-    private final RowFetch keys;
-    private final ElementFetch elements;
+    private final RowToucher keys;
+    private final ElementToucher elements;
     private final Queue<Decoded> group = new ArrayDeque<>(GROUP_COMMANDS);
     private BeforeGroup beforeGroup = () -> {};
     private long position;
@@ -51,8 +51,8 @@ final class CommandLookahead {
         this.commands = commands;
         this.context = context;
         this.executor = executor;
-        this.keys = new RowFetch(context);
-        this.elements = new ElementFetch(context);
+        this.keys = new RowToucher(context);
+        this.elements = new ElementToucher(context);
         this.position = commands.position();
     }
 

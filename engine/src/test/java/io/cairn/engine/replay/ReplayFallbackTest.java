@@ -12,7 +12,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.keyspace.batch.RowFetch;
+import io.cairn.engine.keyspace.batch.RowToucher;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.WouldBlockException;
@@ -72,7 +72,7 @@ class ReplayFallbackTest {
         }
 
         @Override
-        public boolean touchKey(byte[][] args, RowFetch into) {
+        public boolean touchKey(byte[][] args, RowToucher into) {
             if (fault == Fault.LOOKAHEAD) {
                 throw new IllegalStateException("a fault, for the test");
             }

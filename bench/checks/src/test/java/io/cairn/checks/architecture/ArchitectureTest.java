@@ -614,7 +614,7 @@ class ArchitectureTest {
                 .and()
                 .resideOutsideOfPackages("io.cairn.server.command.admin", "io.cairn.server.command.connection")
                 .and()
-                .doNotHaveSimpleName("ElementFetch") // warms the CPU caches for an event loop, outside any batch
+                .doNotHaveSimpleName("ElementToucher") // warms the CPU caches for an event loop, outside any batch
                 .should()
                 .dependOnClassesThat()
                 .belongToAnyOf(CommittableBatch.class, EngineContext.class, Keyspace.class)

@@ -1,6 +1,6 @@
 package io.cairn.server.command;
 
-import io.cairn.engine.types.ElementFetch;
+import io.cairn.engine.types.ElementToucher;
 
 /**
  * The arguments of a command that are elements it looks up in the set, hash or sorted set at its only key: every
@@ -31,7 +31,7 @@ public record ElementSpec(int first, int last, int step) {
     }
 
     /** Adds the elements of a command, whose key is the argument at {@code key}, to those that are touched. */
-    public void touch(byte[][] args, int key, ElementFetch into) {
+    public void touch(byte[][] args, int key, ElementToucher into) {
         long end = Math.min(last, first + (long) MAX_TOUCHED * step);
         for (int at = first; at < args.length && at <= end; at += step) {
             into.add(args[key], args[at]);

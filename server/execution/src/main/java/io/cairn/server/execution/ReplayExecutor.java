@@ -4,10 +4,10 @@ import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
-import io.cairn.engine.keyspace.batch.RowFetch;
+import io.cairn.engine.keyspace.batch.RowToucher;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.UnexecutableException;
-import io.cairn.engine.types.ElementFetch;
+import io.cairn.engine.types.ElementToucher;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
@@ -208,7 +208,7 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
-    public boolean touchKey(byte[][] args, RowFetch into) {
+    public boolean touchKey(byte[][] args, RowToucher into) {
         CommandTable.Entry entry = table.find(args);
         if (entry == null || entry.onlyKey() <= 0 || entry.onlyKey() >= args.length) {
             return false;
@@ -218,7 +218,7 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
-    public void touchElements(byte[][] args, ElementFetch into) {
+    public void touchElements(byte[][] args, ElementToucher into) {
         CommandTable.Entry entry = table.find(args);
         ElementSpec named = entry == null ? null : entry.elements();
         if (entry != null && named != null) {

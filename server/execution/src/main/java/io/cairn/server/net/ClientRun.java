@@ -322,7 +322,7 @@ final class ClientRun {
             requestQueue.lookAhead(connection.session().isAuthenticated());
             reservation.noteShare(isLarge);
             if (requestQueue.aheadCount() > 1) {
-                loop.fetch(connection);
+                loop.touch(connection);
             }
         }
         return requestQueue.peek();

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to the connection's event loop thread</i>, except for the methods of {@link ClientConnection}.
  */
 final class Connection extends ChannelInboundHandlerAdapter
-        implements ClientConnection, PushQueue.Receiver, ReplyQueue.Owner, RequestFetch.Source, HeapShare.Owner {
+        implements ClientConnection, PushQueue.Receiver, ReplyQueue.Owner, RequestToucher.Source, HeapShare.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
     /** How long a retired client has to read its last replies. */

@@ -81,7 +81,7 @@ final class Loop {
     private final Worker worker;
     private final Runnable endOfIteration = this::endIteration;
     private final Runnable nextIteration = this::scheduleEnd;
-    private final RequestFetch fetching;
+    private final RequestToucher toucher;
 
     private final Set<Connection> connections = new HashSet<>();
     private final Queue<Connection> dismissed = new ConcurrentLinkedQueue<>();
@@ -119,7 +119,7 @@ final class Loop {
         this.gate = new ReplyGate(services.durability(), services.replicationOrder(), replicaWait, eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
         this.worker = services.worker(new CommittableBatch(services.context(), false));
-        this.fetching = new RequestFetch(services.context());
+        this.toucher = new RequestToucher(services.context());
         eventLoop.execute(worker::begin);
     }
 
@@ -294,8 +294,8 @@ final class Loop {
     }
 
     /** Touches the rows of a connection's next requests. */
-    void fetch(Connection connection) {
-        fetching.run(List.of(connection));
+    void touch(Connection connection) {
+        toucher.run(List.of(connection));
     }
 
     /** Opens the batch for the next command, unless it is open already. */
@@ -481,7 +481,7 @@ final class Loop {
         iterationCommands = 0;
         busyNanos = worker.busyNanos() - (Stalls.point() ? MAX_ITERATION_NANOS - 1 : 0);
         try {
-            fetching.run(ready);
+            toucher.run(ready);
         } finally { // a failed touch must not stall the loop
             runReaders();
             boolean ranUnfinished = false;

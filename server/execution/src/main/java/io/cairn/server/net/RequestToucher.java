@@ -1,8 +1,8 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.keyspace.batch.RowFetch;
-import io.cairn.engine.types.ElementFetch;
+import io.cairn.engine.keyspace.batch.RowToucher;
+import io.cairn.engine.types.ElementToucher;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.ElementSpec;
 import io.cairn.server.session.Session;
@@ -12,11 +12,11 @@ import java.util.Collection;
  * Touches the rows of pending requests, all at once. Read one by one, each row would wait for
  * main memory, which dominates the cost of a read.
  *
- * <p>Keys are fetched before elements, because a key's row locates its elements.
+ * <p>Keys are touched before elements, because a key's row locates its elements.
  *
  * <p><i>Confined to the event loop thread.</i>
  */
-final class RequestFetch {
+final class RequestToucher {
     /** A client that has sent requests. */
     interface Source {
         Session session();
@@ -28,14 +28,14 @@ final class RequestFetch {
     /** No more requests than this run in one iteration. */
     private static final int MAX_REQUESTS = Loop.MAX_COMMANDS_PER_ITERATION;
 
-    private final RowFetch keys;
-    private final ElementFetch elements;
+    private final RowToucher keys;
+    private final ElementToucher elements;
     private boolean anyElements;
-    private int requests; // whose keys were fetched, but not yet their elements
+    private int requests; // whose keys were touched, but not yet their elements
 
-    RequestFetch(EngineContext context) {
-        keys = new RowFetch(context);
-        elements = new ElementFetch(context);
+    RequestToucher(EngineContext context) {
+        keys = new RowToucher(context);
+        elements = new ElementToucher(context);
     }
 
     /** Touches the rows of the clients' decoded requests, up to the request limit. */

@@ -11,7 +11,7 @@ import java.util.Arrays;
  *
  * <p><i>Confined to the owning thread.</i>
  */
-public final class RowFetch {
+public final class RowToucher {
     private static final int MAX_KEYS = 32;
     private static final byte[] NO_KEY = new byte[0];
 
@@ -26,7 +26,7 @@ public final class RowFetch {
     private int seen; // keeps the JIT from eliminating the reads
 
     /** Creates an empty set for the current keyspace. */
-    public RowFetch(EngineContext context) {
+    public RowToucher(EngineContext context) {
         this.context = context;
         this.keyspace = context.keyspace();
     }
@@ -80,6 +80,6 @@ public final class RowFetch {
 
     @Override
     public String toString() {
-        return "RowFetch " + seen;
+        return "RowToucher " + seen;
     }
 }

@@ -34,7 +34,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class ElementFetchTest {
+class ElementToucherTest {
     private static final byte[] SET = bytes("set");
 
     @TempDir
@@ -44,12 +44,12 @@ class ElementFetchTest {
     private final List<String> looked = new ArrayList<>();
 
     @Test
-    void fetchesElementRowsInMemory() {
+    void touchesElementRowsInMemory() {
         looksAtTheRows(new MemoryRowStore());
     }
 
     @Test
-    void fetchesElementRowsOnDisk() {
+    void touchesElementRowsOnDisk() {
         looksAtTheRows(RocksRowStore.open(directory.resolve("rows"), RocksOptions.small()));
     }
 
@@ -59,21 +59,21 @@ class ElementFetchTest {
             long other = fill(bench, bytes("other"), 6000);
             fill(bench, bytes("small"), 300);
             fill(bench, bytes("packed"), 20);
-            ElementFetch fetch = new ElementFetch(context(store));
+            ElementToucher toucher = new ElementToucher(context(store));
 
-            fetch.begin(0);
-            fetch.add(SET, bytes("member 1"));
-            fetch.add(SET, bytes("unknown"));
-            fetch.add(SET, new byte[10_000]); // finding its place would cost more
-            fetch.add(bytes("other"), bytes("member 2"));
-            fetch.add(bytes("other"), bytes("member 3"));
-            fetch.add(bytes("small"), bytes("member 4"));
-            fetch.add(bytes("small"), bytes("member 5"));
-            fetch.add(bytes("packed"), bytes("member 4"));
-            fetch.add(bytes("packed"), bytes("member 5"));
-            fetch.add(bytes("missing"), bytes("member 6"));
-            fetch.add(bytes("missing"), bytes("member 7"));
-            fetch.run();
+            toucher.begin(0);
+            toucher.add(SET, bytes("member 1"));
+            toucher.add(SET, bytes("unknown"));
+            toucher.add(SET, new byte[10_000]); // finding its place would cost more
+            toucher.add(bytes("other"), bytes("member 2"));
+            toucher.add(bytes("other"), bytes("member 3"));
+            toucher.add(bytes("small"), bytes("member 4"));
+            toucher.add(bytes("small"), bytes("member 5"));
+            toucher.add(bytes("packed"), bytes("member 4"));
+            toucher.add(bytes("packed"), bytes("member 5"));
+            toucher.add(bytes("missing"), bytes("member 6"));
+            toucher.add(bytes("missing"), bytes("member 7"));
+            toucher.run();
             assertEquals(
                     List.of(
                             place(version, "member 1"),
@@ -83,29 +83,29 @@ class ElementFetchTest {
                     looked);
 
             looked.clear();
-            fetch.begin(0);
-            fetch.add(SET, bytes("alone")); // nothing to wait for beside it
-            fetch.run();
-            fetch.begin(3);
-            fetch.add(SET, bytes("member 1"));
-            fetch.add(SET, bytes("member 2"));
-            fetch.run();
+            toucher.begin(0);
+            toucher.add(SET, bytes("alone")); // nothing to wait for beside it
+            toucher.run();
+            toucher.begin(3);
+            toucher.add(SET, bytes("member 1"));
+            toucher.add(SET, bytes("member 2"));
+            toucher.run();
             assertEquals(List.of(), looked);
         }
     }
 
     @Test
-    void fetchesInBoundedBatches() {
+    void touchesInBoundedBatches() {
         RowStore store = new MemoryRowStore();
         try (Workbench bench = new Workbench(store, Limits.DEFAULT)) {
             fill(bench, SET, 5000);
-            ElementFetch fetch = new ElementFetch(context(store));
-            fetch.begin(0);
+            ElementToucher toucher = new ElementToucher(context(store));
+            toucher.begin(0);
             for (int i = 0; i < 1000; i++) {
-                fetch.add(SET, bytes("member " + i));
+                toucher.add(SET, bytes("member " + i));
             }
             assertTrue(looked.size() >= 900, "looked at " + looked.size() + " before the end");
-            fetch.run();
+            toucher.run();
             assertEquals(1000, looked.size());
         }
     }

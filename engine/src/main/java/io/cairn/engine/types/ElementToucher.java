@@ -17,7 +17,7 @@ import java.util.Arrays;
  *
  * <p><i>Confined to the owning thread.</i>
  */
-public final class ElementFetch {
+public final class ElementToucher {
     private static final int MAX_ELEMENTS = 64;
 
     /** The length of the meta row prefix that contains the version and the element count. */
@@ -40,7 +40,7 @@ public final class ElementFetch {
     private int seen; // keeps the JIT from eliminating the reads
 
     /** Creates an empty set for the current keyspace. */
-    public ElementFetch(EngineContext context) {
+    public ElementToucher(EngineContext context) {
         this.context = context;
     }
 
@@ -100,6 +100,6 @@ public final class ElementFetch {
 
     @Override
     public String toString() {
-        return "ElementFetch " + seen;
+        return "ElementToucher " + seen;
     }
 }
