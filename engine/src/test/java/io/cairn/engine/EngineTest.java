@@ -20,7 +20,7 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.platform.files.LocalFiles;
@@ -478,7 +478,7 @@ class EngineTest {
     private static int expiryEntries(Engine engine) {
         int entries = 0;
         try (RowCursor cursor =
-                engine.keyspace().store().cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+                engine.keyspace().store().cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 entries++;
             }

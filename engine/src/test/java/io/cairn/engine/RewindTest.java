@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
@@ -63,9 +64,8 @@ class RewindTest {
             for (String key : List.of("a", "b", "c")) {
                 byte[] name = key.getBytes(US_ASCII);
                 int namespace = engine.keyspace().state().namespace(db);
-                byte[] row = engine.keyspace()
-                        .store()
-                        .meta(KeyHash.of(namespace, name), namespace, name, io.cairn.engine.rows.ReadOptions.DISK);
+                byte[] row =
+                        engine.keyspace().store().meta(KeyHash.of(namespace, name), namespace, name, ReadMode.DISK);
                 if (row != null) {
                     all.put(db + key, new String(row, 2, row.length - 2, US_ASCII));
                 }

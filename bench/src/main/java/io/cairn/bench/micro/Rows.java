@@ -2,7 +2,7 @@ package io.cairn.bench.micro;
 
 import io.cairn.bench.process.Scratch;
 import io.cairn.engine.keyspace.KeyHash;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -55,7 +55,7 @@ public class Rows extends MicroBenchmark {
         }
         store.flush();
         for (byte[] key : keys) {
-            store.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK);
+            store.meta(KeyHash.of(0, key), 0, key, ReadMode.DISK);
         }
     }
 
@@ -71,14 +71,14 @@ public class Rows extends MicroBenchmark {
     @Benchmark
     public byte[] readCached() {
         byte[] key = random();
-        return Objects.requireNonNull(cached.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK));
+        return Objects.requireNonNull(cached.meta(KeyHash.of(0, key), 0, key, ReadMode.DISK));
     }
 
     /** Reads from the block cache. */
     @Benchmark
     public byte[] readBlocks() {
         byte[] key = random();
-        return Objects.requireNonNull(uncached.meta(KeyHash.of(0, key), 0, key, ReadOptions.MEMORY));
+        return Objects.requireNonNull(uncached.meta(KeyHash.of(0, key), 0, key, ReadMode.MEMORY));
     }
 
     /** Writes rows as a batch of a hundred commands does. */

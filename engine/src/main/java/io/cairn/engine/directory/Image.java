@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
@@ -145,8 +145,8 @@ public final class Image implements Closeable {
             long unsynced = 0;
             for (Family family : FAMILIES) {
                 try (RowCursor cursor = family == Family.META
-                        ? JoinedCursor.over(rows, SystemRows.EMPTY, null, ReadOptions.DISK)
-                        : rows.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+                        ? JoinedCursor.over(rows, SystemRows.EMPTY, null, ReadMode.DISK)
+                        : rows.cursor(family, SystemRows.EMPTY, null, ReadMode.DISK)) {
                     for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                         if (closed) {
                             return false;

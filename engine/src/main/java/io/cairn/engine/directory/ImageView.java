@@ -5,7 +5,7 @@ import static io.cairn.engine.types.element.CheckedRows.require;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
@@ -117,7 +117,7 @@ public final class ImageView implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         try (RowCursor cursor = cursor(family, key, Arrays.copyOf(key, key.length + 1), mode)) {
             cursor.seekToFirst();
             return cursor.valid() ? cursor.value() : null;
@@ -125,7 +125,7 @@ public final class ImageView implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return new Cursor(family.id(), from, to);
     }
 

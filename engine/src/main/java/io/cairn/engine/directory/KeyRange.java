@@ -4,7 +4,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CountedCursor;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.DataTypes;
@@ -63,17 +63,17 @@ public final class KeyRange {
         }
 
         @Override
-        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
             return view.get(family, key, mode);
         }
 
         @Override
-        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
             return view.meta(hash, namespace, key, mode);
         }
 
         @Override
-        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
             RowCursor cursor = view.cursor(family, from, to, mode);
             int[] moves = {0}; // a cursor makes one move more than it finds rows
             return family == counted ? new CountedCursor(cursor, () -> rowsRead += moves[0]++ == 0 ? 0 : 1) : cursor;

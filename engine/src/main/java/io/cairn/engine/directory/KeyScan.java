@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.DataTypes;
@@ -202,7 +202,7 @@ public final class KeyScan implements AutoCloseable {
         if (open == null) {
             int namespace = state.namespace(space);
             byte[] end = SystemRows.namespaceStart(namespace + 1);
-            open = view.cursor(Family.META, MetaKey.of(namespace, firstKey), end, ReadOptions.DISK_ONCE);
+            open = view.cursor(Family.META, MetaKey.of(namespace, firstKey), end, ReadMode.DISK_ONCE);
             cursor = open;
             open.seekToFirst();
         }

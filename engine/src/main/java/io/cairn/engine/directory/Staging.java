@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowStore;
@@ -318,7 +318,7 @@ public final class Staging implements Closeable {
         for (int namespace : state().namespaces()) {
             byte[] from = SystemRows.namespaceStart(namespace);
             byte[] to = SystemRows.namespaceStart(namespace + 1);
-            try (RowCursor keys = rows.cursor(Family.META, from, to, ReadOptions.DISK_ONCE)) {
+            try (RowCursor keys = rows.cursor(Family.META, from, to, ReadMode.DISK_ONCE)) {
                 for (keys.seekToFirst(); keys.valid(); keys.next()) {
                     count++;
                 }

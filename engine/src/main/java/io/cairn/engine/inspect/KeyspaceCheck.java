@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
@@ -234,7 +234,7 @@ final class KeyspaceCheck {
         }
         eachKey((namespace, space, key, meta) -> {
             for (byte[] entry : expiryEntries(namespace, key, meta)) {
-                if (space >= 0 && rows.get(Family.EXPIRES, entry, ReadOptions.DISK) == null) {
+                if (space >= 0 && rows.get(Family.EXPIRES, entry, ReadMode.DISK) == null) {
                     report.add(Finding.Kind.INCONSISTENT, name(space, key), "its entry in the expiry index is missing");
                 }
             }
@@ -254,7 +254,7 @@ final class KeyspaceCheck {
     /** Reads a meta row or head through a cursor, because a point lookup would fail on a missing value row. */
     private byte @Nullable [] storedMeta(byte[] metaKey) {
         byte[] end = Arrays.copyOf(metaKey, metaKey.length + 1);
-        try (RowCursor cursor = rows.cursor(Family.META, metaKey, end, ReadOptions.DISK)) {
+        try (RowCursor cursor = rows.cursor(Family.META, metaKey, end, ReadMode.DISK)) {
             cursor.seekToFirst();
             return cursor.valid() ? cursor.value() : null;
         }
@@ -279,7 +279,7 @@ final class KeyspaceCheck {
     /** A start marks the rows of versions above the high-water mark, whose own marker a crash has lost. */
     private boolean isGarbage(long version) {
         return version > state.versions()
-                || rows.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK) != null;
+                || rows.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadMode.DISK) != null;
     }
 
     private boolean hasRows(long version) {
@@ -334,8 +334,8 @@ final class KeyspaceCheck {
     /** Visits, in ascending order, the versions that have rows and are not garbage. */
     private void eachStoredVersion(LongConsumer visitor) {
         byte[] end = SystemRows.versionStart(state.versions() + 1);
-        try (RowCursor elements = rows.cursor(Family.ROWS, SystemRows.EMPTY, end, ReadOptions.DISK);
-                RowCursor scores = rows.cursor(Family.SCORES, SystemRows.EMPTY, end, ReadOptions.DISK)) {
+        try (RowCursor elements = rows.cursor(Family.ROWS, SystemRows.EMPTY, end, ReadMode.DISK);
+                RowCursor scores = rows.cursor(Family.SCORES, SystemRows.EMPTY, end, ReadMode.DISK)) {
             elements.seekToFirst();
             scores.seekToFirst();
             while (elements.valid() || scores.valid()) {
@@ -361,7 +361,7 @@ final class KeyspaceCheck {
     }
 
     private RowCursor all(Family family) {
-        return rows.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK_ONCE);
+        return rows.cursor(family, SystemRows.EMPTY, null, ReadMode.DISK_ONCE);
     }
 
     private String name(int space) {

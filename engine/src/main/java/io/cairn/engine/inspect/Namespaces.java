@@ -3,7 +3,7 @@ package io.cairn.engine.inspect;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import java.nio.ByteBuffer;
@@ -29,7 +29,7 @@ final class Namespaces {
         Arrays.sort(spaces);
         byte[] from = {SystemRows.COPIES};
         byte[] to = {SystemRows.COPIES + 1};
-        try (RowCursor marks = rows.cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
+        try (RowCursor marks = rows.cursor(Family.SYSTEM, from, to, ReadMode.DISK)) {
             for (marks.seekToFirst(); marks.valid(); marks.next()) {
                 ByteBuffer key = ByteBuffer.wrap(marks.key()).position(1);
                 copies.add(new int[] {key.getInt(), key.getInt()});
@@ -56,6 +56,6 @@ final class Namespaces {
 
     /** Returns the META key up to which a namespace has been collected, or null if it has no garbage marker. */
     byte @Nullable [] collectedTo(int namespace) {
-        return rows.get(Family.SYSTEM, SystemRows.trashedNamespace(namespace), ReadOptions.DISK);
+        return rows.get(Family.SYSTEM, SystemRows.trashedNamespace(namespace), ReadMode.DISK);
     }
 }

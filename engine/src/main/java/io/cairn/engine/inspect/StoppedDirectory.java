@@ -8,7 +8,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanPool;
@@ -84,12 +84,12 @@ public final class StoppedDirectory {
     /** A view whose cursors return complete meta rows, where the stored ones are heads. It does not own the rows. */
     private record CompleteRows(RowView rows) implements RowView {
         @Override
-        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
             return rows.get(family, key, mode);
         }
 
         @Override
-        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
             return family == Family.META
                     ? JoinedCursor.over(rows, from, to, mode)
                     : rows.cursor(family, from, to, mode);

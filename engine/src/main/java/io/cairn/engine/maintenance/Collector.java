@@ -11,7 +11,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -226,7 +226,7 @@ public final class Collector {
         long bytes = 0;
         long keyBytes = 0;
         boolean isLarge = false;
-        try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH_ONCE)) {
+        try (RowCursor cursor = store.cursor(family, from, to, ReadMode.PREFETCH_ONCE)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 rows.add(key);
@@ -288,7 +288,7 @@ public final class Collector {
         List<Key> rows = new ArrayList<>();
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
-        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] key = cursor.key();
                 keyBytes += key.length;
@@ -319,7 +319,7 @@ public final class Collector {
         int namespace = ByteBuffer.wrap(mark).getInt(1);
         byte[] from = SystemRows.namespaceStart(namespace);
         byte[] to = SystemRows.namespaceStart(namespace + 1);
-        byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadOptions.DISK));
+        byte[] reached = Objects.requireNonNull(keyspace.store().get(Family.SYSTEM, mark, ReadMode.DISK));
         try (SkippingCursor cursor =
                 SkippingCursor.over(keyspace.store(), Family.META, reached.length == 0 ? from : reached, to)) {
             if (cursor.valid()) {

@@ -16,7 +16,7 @@ import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -349,7 +349,7 @@ public final class DiskEvictor {
     }
 
     private static void load(RowStore store, Sweep.Victim victim) {
-        byte[] row = store.head(victim.hash(), victim.namespace(), victim.key(), ReadOptions.PREFETCH);
+        byte[] row = store.head(victim.hash(), victim.namespace(), victim.key(), ReadMode.PREFETCH);
         if (row != null && MetaRow.inRows(row)) {
             DroppedRows.loadFirstRows(store, MetaRow.version(row));
         }

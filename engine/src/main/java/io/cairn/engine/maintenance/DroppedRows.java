@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.LiveSize;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import java.util.List;
@@ -76,7 +76,7 @@ final class DroppedRows {
         byte[] from = SystemRows.versionStart(version);
         byte[] to = SystemRows.versionStart(version + 1);
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor cursor = store.cursor(family, from, to, ReadOptions.PREFETCH_ONCE)) {
+            try (RowCursor cursor = store.cursor(family, from, to, ReadMode.PREFETCH_ONCE)) {
                 long bytes = 0;
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     bytes += cursor.key().length + cursor.valueBytes();

@@ -14,7 +14,7 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.hash.Hashes;
@@ -310,7 +310,7 @@ final class Expirer {
             prefetcher.load(new DryRun(DryRun.ALL, dry -> removeFirstFields(dry, entry)));
         } else {
             int hash = KeyHash.of(entry.namespace(), entry.key());
-            context.keyspace().store().head(hash, entry.namespace(), entry.key(), ReadOptions.PREFETCH);
+            context.keyspace().store().head(hash, entry.namespace(), entry.key(), ReadMode.PREFETCH);
         }
     }
 

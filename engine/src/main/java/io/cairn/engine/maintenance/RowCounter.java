@@ -9,7 +9,7 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SkippingCursor;
 import java.nio.ByteBuffer;
@@ -58,7 +58,7 @@ final class RowCounter {
     /** Opens a scan that bypasses the caches. */
     static SkippingCursor scan(RowView view, Family family, byte[] from, byte[] to) {
         return new SkippingCursor(
-                start -> view.cursor(family, start, to, ReadOptions.DISK_ONCE), from, to, (low, high) -> {
+                start -> view.cursor(family, start, to, ReadMode.DISK_ONCE), from, to, (low, high) -> {
                     // The store has recorded the corruption.
                 });
     }
@@ -97,7 +97,7 @@ final class RowCounter {
 
     private byte @Nullable [] valueRow(byte[] key) {
         try {
-            return view.get(Family.VALUES, key, ReadOptions.DISK_ONCE);
+            return view.get(Family.VALUES, key, ReadMode.DISK_ONCE);
         } catch (CorruptStoreException e) {
             return null; // the store has recorded the corruption, and the other rows give the ratio
         }
@@ -121,7 +121,7 @@ final class RowCounter {
     }
 
     private boolean isMarked(byte[] mark) {
-        return view.get(Family.SYSTEM, mark, ReadOptions.DISK) != null;
+        return view.get(Family.SYSTEM, mark, ReadMode.DISK) != null;
     }
 
     /** Subtracts the rows of a collection. */

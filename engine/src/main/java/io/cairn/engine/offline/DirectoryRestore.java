@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.DataTypes;
@@ -257,7 +257,7 @@ public final class DirectoryRestore implements Closeable {
         AppliedState state = context.keyspace().state();
         byte[] to = SystemRows.expiry(toMillis == Long.MAX_VALUE ? toMillis : toMillis + 1, 0, SystemRows.EMPTY);
         try (RowView frozen = context.keyspace().store().checkpoint(data.checkpoint("due"));
-                RowCursor cursor = frozen.cursor(Family.EXPIRES, SystemRows.EMPTY, to, ReadOptions.DISK)) {
+                RowCursor cursor = frozen.cursor(Family.EXPIRES, SystemRows.EMPTY, to, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer entry = ByteBuffer.wrap(cursor.key());
                 long atMillis = entry.getLong();
@@ -269,7 +269,7 @@ public final class DirectoryRestore implements Closeable {
                 if (db >= 0 && namespace == ofKey && atMillis > afterMillis) {
                     listener.key(db, key, atMillis);
                 } else if (db >= 0 && namespace != ofKey) { // the entry has only the earliest field's time
-                    byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadOptions.DISK);
+                    byte[] row = frozen.get(Family.META, SystemRows.meta(ofKey, key), ReadMode.DISK);
                     if (row != null) {
                         DataTypes.drain(db, key, row, frozen, new ExpiringFieldFilter(listener, afterMillis, toMillis));
                     }

@@ -10,7 +10,7 @@ import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -78,7 +78,7 @@ final class SlotConversion {
         int[] counts = new int[KeySlot.COUNT];
         byte[] from = SystemRows.namespaceStart(former);
         byte[] to = SystemRows.namespaceStart(former + 1);
-        try (RowCursor cursor = JoinedCursor.over(keyspace.store(), from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = JoinedCursor.over(keyspace.store(), from, to, ReadMode.DISK)) {
             cursor.seekToFirst();
             while (cursor.valid()) {
                 keyspace.maintain(batch -> copy(cursor, first, counts, expires, batch));
@@ -139,7 +139,7 @@ final class SlotConversion {
         ByteBuffer fields = ByteBuffer.wrap(mark, 1, 2 * Integer.BYTES);
         byte[] from = SystemRows.namespaceStart(fields.getInt());
         byte[] to = SystemRows.namespaceStart(fields.getInt());
-        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadMode.DISK)) {
             cursor.seekToFirst();
             while (cursor.valid()) {
                 keyspace.maintain(batch -> {
@@ -159,7 +159,7 @@ final class SlotConversion {
     private static byte @Nullable [] mark(Keyspace keyspace) {
         byte[] from = {SystemRows.COPIES};
         byte[] to = {SystemRows.COPIES + 1};
-        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = keyspace.store().cursor(Family.SYSTEM, from, to, ReadMode.DISK)) {
             cursor.seekToFirst();
             return cursor.valid() ? cursor.key() : null;
         }

@@ -45,7 +45,7 @@ public final class DiskReads {
 
     private static final ThreadLocal<OfThread> OF_THREAD = ThreadLocal.withInitial(OfThread::new);
 
-    private static volatile @Nullable Consumer<ReadOptions> faults;
+    private static volatile @Nullable Consumer<ReadMode> faults;
 
     /**
      * The disk reads of one thread in all stores.
@@ -95,12 +95,12 @@ public final class DiskReads {
      * For tests: sets a hook that runs before each lookup or seek in any store of this process, or removes it. The hook
      * may delay a read that may wait, and may make any other fail with {@link WouldBlockException}.
      */
-    public static void injectFaults(@Nullable Consumer<ReadOptions> hook) {
+    public static void injectFaults(@Nullable Consumer<ReadMode> hook) {
         faults = hook;
     }
 
     /** Begins a read, and returns the value to pass to {@link #end}. */
-    public long begin(ReadOptions mode) {
+    public long begin(ReadMode mode) {
         long begunNanos = 0;
         if (mode.mayWait()) {
             OfThread own = ofThread();
@@ -108,7 +108,7 @@ public final class DiskReads {
             begunNanos = Stopwatch.nanos();
             own.reader.begin(readFaults, begunNanos);
         }
-        Consumer<ReadOptions> hook = faults;
+        Consumer<ReadMode> hook = faults;
         if (hook != null) {
             hook.accept(mode);
         }
@@ -138,7 +138,7 @@ public final class DiskReads {
     }
 
     /** Ends a read, whether or not it has succeeded. */
-    public void end(ReadOptions mode, long begunNanos) {
+    public void end(ReadMode mode, long begunNanos) {
         if (mode.mayWait()) {
             inFlight.decrement();
             long tookNanos = Stopwatch.nanos() - begunNanos;

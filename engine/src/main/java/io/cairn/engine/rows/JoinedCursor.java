@@ -23,7 +23,7 @@ public final class JoinedCursor implements RowCursor {
     }
 
     /** Opens a cursor over a range of a view's keys. */
-    public static JoinedCursor over(RowView view, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public static JoinedCursor over(RowView view, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return new JoinedCursor(
                 view.cursor(Family.META, from, to, mode), () -> view.cursor(Family.VALUES, from, to, mode.once()));
     }

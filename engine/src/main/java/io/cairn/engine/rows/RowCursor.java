@@ -9,7 +9,7 @@ import java.util.Arrays;
  * change are returned once and in order, and concurrently written rows may be seen in their old or new state. A caller
  * that needs more must exclude writers, as a batch does by holding the lock stripe of a collection.
  *
- * <p>The initial position is undefined, so call a seek method first. With {@link ReadOptions#MEMORY}, every move may
+ * <p>The initial position is undefined, so call a seek method first. With {@link ReadMode#MEMORY}, every move may
  * throw {@link WouldBlockException}. A cursor must be closed.
  *
  * <p><i>Confined to the calling thread.</i>

@@ -24,12 +24,12 @@ import org.jspecify.annotations.Nullable;
  */
 public interface RowStore extends RowView, RowSink {
     /** Like {@link #meta}, but may return the row's {@linkplain SplitRow head} instead of reading a long value. */
-    default byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
+    default byte @Nullable [] head(int hash, int namespace, byte[] key, ReadMode mode) {
         return meta(hash, namespace, key, mode);
     }
 
     /** The length of a row of ROWS or SCORES, or -1 if it does not exist. A large row is not copied into the heap. */
-    default int valueBytes(Family family, byte[] key, ReadOptions mode) {
+    default int valueBytes(Family family, byte[] key, ReadMode mode) {
         byte[] row = get(family, key, mode);
         return row == null ? -1 : row.length;
     }
@@ -41,7 +41,7 @@ public interface RowStore extends RowView, RowSink {
      * @param from a key that starts with the collection's version
      * @param count approximate number of elements in the collection
      */
-    default RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+    default RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadMode mode) {
         return cursor(part.family(), from, to, mode);
     }
 
@@ -56,7 +56,7 @@ public interface RowStore extends RowView, RowSink {
      *
      * @param keys ascending, and without other rows between them
      */
-    default void visitAdjacent(List<byte[]> keys, ReadOptions mode, BiPredicate<byte[], byte[]> visitor) {
+    default void visitAdjacent(List<byte[]> keys, ReadMode mode, BiPredicate<byte[], byte[]> visitor) {
         for (byte[] key : keys) {
             byte[] row = get(Family.ROWS, key, mode);
             if (row != null && !visitor.test(key, row)) {
@@ -153,7 +153,7 @@ public interface RowStore extends RowView, RowSink {
         return null;
     }
 
-    /** Like {@link #get} with {@link ReadOptions#DISK}, but sees only data that would survive a crash now. */
+    /** Like {@link #get} with {@link ReadMode#DISK}, but sees only data that would survive a crash now. */
     byte @Nullable [] persisted(Family family, byte[] key);
 
     /** Makes everything written so far durable. */
@@ -173,10 +173,10 @@ public interface RowStore extends RowView, RowSink {
      * @param to end of the collection's rows
      * @param count approximate number of rows in the collection
      * @param wanted approximate number of rows to sample
-     * @throws WouldBlockException with {@link ReadOptions#MEMORY}, if caching more would need disk I/O
+     * @throws WouldBlockException with {@link ReadMode#MEMORY}, if caching more would need disk I/O
      */
     default List<RowCursor.Pick> random(
-            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadMode mode, RandomGenerator random) {
         return List.of();
     }
 
@@ -185,7 +185,7 @@ public interface RowStore extends RowView, RowSink {
      *
      * @param count approximate number of keys in the namespace
      */
-    RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random);
+    RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random);
 
     /** Whether a meta row that was read is a copy, which takes heap for as long as the caller keeps it. */
     default boolean isCopy(byte[] row) {

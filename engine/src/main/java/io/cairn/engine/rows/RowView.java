@@ -13,9 +13,9 @@ public interface RowView extends AutoCloseable {
     /**
      * Returns the value of a row, or null if there is none. The array must not be modified.
      *
-     * @throws WouldBlockException with {@link ReadOptions#MEMORY}, if the read needs disk I/O
+     * @throws WouldBlockException with {@link ReadMode#MEMORY}, if the read needs disk I/O
      */
-    byte @Nullable [] get(Family family, byte[] key, ReadOptions mode);
+    byte @Nullable [] get(Family family, byte[] key, ReadMode mode);
 
     /**
      * Reads the row of a key in {@link Family#META}. This is the hot path, equivalent to
@@ -23,7 +23,7 @@ public interface RowView extends AutoCloseable {
      *
      * @param hash {@link io.cairn.engine.keyspace.KeyHash} of namespace and key
      */
-    default byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+    default byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
         return get(Family.META, MetaKey.of(namespace, key), mode);
     }
 
@@ -32,7 +32,7 @@ public interface RowView extends AutoCloseable {
      * {@link RowCursor} describes how it sees concurrent writes. Except on a checkpoint, a META cursor may return heads
      * ({@link SplitRow}), which a {@link JoinedCursor} completes.
      */
-    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode);
+    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode);
 
     /**
      * Opens a forward cursor for a range that cannot be scanned. It returns the rows whose keys occur outside the corrupt
@@ -41,7 +41,7 @@ public interface RowView extends AutoCloseable {
      * @param unreadable receives the keys whose lookups fail, because a corrupt block may have their newest values
      */
     default RowCursor readableRows(Family family, byte[] from, byte[] to, Consumer<byte[]> unreadable) {
-        return cursor(family, from, to, ReadOptions.DISK_ONCE);
+        return cursor(family, from, to, ReadMode.DISK_ONCE);
     }
 
     /** Returns the META keys of the cached rows in any order, if this view {@linkplain DiskStore#holdCaches holds} them. */

@@ -35,7 +35,7 @@ public final class SkippingCursor implements AutoCloseable {
 
     /** Starts a scan of a view that reads from disk, for work that can do without the unreadable rows. */
     public static SkippingCursor over(RowView view, Family family, byte[] from, byte[] to) {
-        return new SkippingCursor(start -> view.cursor(family, start, to, ReadOptions.DISK), from, to, (low, high) -> {
+        return new SkippingCursor(start -> view.cursor(family, start, to, ReadMode.DISK), from, to, (low, high) -> {
             // The store has recorded the corruption.
         });
     }

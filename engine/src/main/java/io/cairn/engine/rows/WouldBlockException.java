@@ -11,7 +11,7 @@ package io.cairn.engine.rows;
 public final class WouldBlockException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
-    /** The most common case: a read with {@link ReadOptions#MEMORY} needs disk I/O, or the work would take too long. */
+    /** The most common case: a read with {@link ReadMode#MEMORY} needs disk I/O, or the work would take too long. */
     @SuppressWarnings("StaticAssignmentOfThrowable") // sharing is safe without a stack trace
     public static final WouldBlockException INSTANCE = new WouldBlockException(Need.Place.DISK);
 

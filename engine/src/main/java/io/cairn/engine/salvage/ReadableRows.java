@@ -1,6 +1,6 @@
 package io.cairn.engine.salvage;
 
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -29,7 +29,7 @@ final class ReadableRows implements AutoCloseable {
         this.view = view;
         this.unreadable = unreadable;
         this.scan = new SkippingCursor(
-                start -> view.cursor(range.family(), start, range.to(), ReadOptions.DISK_ONCE),
+                start -> view.cursor(range.family(), start, range.to(), ReadMode.DISK_ONCE),
                 range.from(),
                 range.to(),
                 (from, to) -> corrupt.add(new RowRange(range.family(), from, to)));

@@ -5,7 +5,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -72,7 +72,7 @@ final class ReadableValues implements AutoCloseable {
         byte[] value = scanned == null ? null : longValue(metaKey);
         return scanned != null && value != null
                 ? SplitRow.join(scanned, value)
-                : Objects.requireNonNull(rows.get(Family.META, metaKey, ReadOptions.DISK), "the key has vanished");
+                : Objects.requireNonNull(rows.get(Family.META, metaKey, ReadMode.DISK), "the key has vanished");
     }
 
     /** Reads VALUES sequentially. A row that this misses may still be in the row cache. */
@@ -105,12 +105,12 @@ final class ReadableValues implements AutoCloseable {
     /** The view whose cursors over ROWS omit unreadable rows. No count would reveal a missing expiry time in SCORES. */
     private final class Omitting implements RowView {
         @Override
-        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
             return rows.get(family, key, mode);
         }
 
         @Override
-        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] end, ReadOptions mode) {
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] end, ReadMode mode) {
             return family == Family.ROWS && end != null
                     ? rows.readableRows(family, from, end, unreadable -> {})
                     : rows.cursor(family, from, end, mode);

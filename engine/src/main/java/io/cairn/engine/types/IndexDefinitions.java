@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -73,7 +73,7 @@ public final class IndexDefinitions {
 
     /** Returns all committed definitions, ordered by name. */
     public static List<IndexDefinition> all(RowView view) {
-        return read(view.cursor(Family.SYSTEM, FROM, TO, ReadOptions.DISK));
+        return read(view.cursor(Family.SYSTEM, FROM, TO, ReadMode.DISK));
     }
 
     private static List<IndexDefinition> read(RowCursor cursor) {

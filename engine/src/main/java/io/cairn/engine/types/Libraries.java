@@ -4,7 +4,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -94,7 +94,7 @@ public final class Libraries {
 
     /** Returns whether any library is stored. */
     public static boolean exist(RowView view) {
-        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadMode.DISK)) {
             cursor.seekToFirst();
             return cursor.valid();
         }
@@ -103,7 +103,7 @@ public final class Libraries {
     /** Sends all stored libraries to the sink. */
     public static void drain(RowView view, EntrySink sink) throws IOException {
         List<FunctionLibrary> all;
-        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, FROM, TO, ReadMode.DISK)) {
             all = all(cursor);
         }
         for (FunctionLibrary library : all) {

@@ -3,7 +3,7 @@ package io.cairn.engine.types;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.MergedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 record LoadedRows(RowView source, RowRange range, List<byte[]> keys, List<byte[]> values) implements RowView {
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         if (!covers(family, key)) {
             return source.get(family, key, mode);
         }
@@ -28,7 +28,7 @@ record LoadedRows(RowView source, RowRange range, List<byte[]> keys, List<byte[]
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         if (!covers(family, from)) {
             return source.cursor(family, from, to, mode);
         }

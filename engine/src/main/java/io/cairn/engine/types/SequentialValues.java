@@ -1,7 +1,7 @@
 package io.cairn.engine.types;
 
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanLimit;
 import io.cairn.engine.rows.ScanPool;
@@ -33,7 +33,7 @@ public final class SequentialValues implements AutoCloseable {
     }
 
     private static ValueLoader newLoader(RowView view, ScanLimit limit) {
-        return new ValueLoader(view, limit, Long.MAX_VALUE - 1, ReadOptions.SEQUENTIAL);
+        return new ValueLoader(view, limit, Long.MAX_VALUE - 1, ReadMode.SEQUENTIAL);
     }
 
     /** Returns the view from which to drain the value of a meta row. */

@@ -3,7 +3,7 @@ package io.cairn.engine.types;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -31,16 +31,16 @@ final class ValueLoader implements AutoCloseable {
     private final RowView view;
     private final ScanLimit limit;
     private final long lastVersion;
-    private final ReadOptions mode;
+    private final ReadMode mode;
     private final Map<Family, RowCursor> cursors = new EnumMap<>(Family.class);
     private long previousVersion = -1;
     private long endVersion; // of the cursors
 
     ValueLoader(RowView view, ScanLimit limit, long lastVersion) {
-        this(view, limit, lastVersion, ReadOptions.PREFETCH);
+        this(view, limit, lastVersion, ReadMode.PREFETCH);
     }
 
-    ValueLoader(RowView view, ScanLimit limit, long lastVersion, ReadOptions mode) {
+    ValueLoader(RowView view, ScanLimit limit, long lastVersion, ReadMode mode) {
         this.mode = mode;
         this.view = view;
         this.limit = limit;

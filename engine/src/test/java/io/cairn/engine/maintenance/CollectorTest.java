@@ -14,7 +14,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -69,8 +69,8 @@ class CollectorTest {
             batch.commit();
             collection.get();
 
-            assertNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK));
-            try (RowCursor rows = store.cursor(Family.ROWS, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+            assertNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadMode.DISK));
+            try (RowCursor rows = store.cursor(Family.ROWS, SystemRows.EMPTY, null, ReadMode.DISK)) {
                 rows.seekToFirst();
                 assertFalse(rows.valid(), "a row of the collected version remains");
             }

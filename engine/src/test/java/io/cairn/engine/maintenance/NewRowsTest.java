@@ -13,7 +13,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -331,7 +331,7 @@ class NewRowsTest {
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
             Set<Long> found = new HashSet<>();
             try (RowCursor cursor =
-                    running.store.cursor(family, new byte[8], new byte[] {Byte.MAX_VALUE}, ReadOptions.DISK)) {
+                    running.store.cursor(family, new byte[8], new byte[] {Byte.MAX_VALUE}, ReadMode.DISK)) {
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     found.add(ByteBuffer.wrap(cursor.key()).getLong());
                 }

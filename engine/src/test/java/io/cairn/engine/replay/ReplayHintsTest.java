@@ -17,7 +17,7 @@ import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
@@ -158,7 +158,7 @@ class ReplayHintsTest {
             commands.run(batch, 1, 0, "SET", "k", "new", "PXAT", "77777777");
             batch.commit();
             byte[] entry = SystemRows.expiry(77777777, engine.keyspace().state().namespace(0), key);
-            assertTrue(engine.keyspace().store().get(Family.EXPIRES, entry, ReadOptions.DISK) != null);
+            assertTrue(engine.keyspace().store().get(Family.EXPIRES, entry, ReadMode.DISK) != null);
         }
     }
 

@@ -29,8 +29,8 @@ class DiskReadsTest {
         long before = DiskReads.ofThread().count();
         reads.record(5_000);
         reads.record(1_000_000);
-        reads.begin(ReadOptions.DISK);
-        reads.begin(ReadOptions.MEMORY);
+        reads.begin(ReadMode.DISK);
+        reads.begin(ReadMode.MEMORY);
 
         Map<String, Long> stats = new HashMap<>();
         reads.stats(stats);

@@ -60,7 +60,7 @@ class GapCursorTest {
         store.write(batch);
     }
 
-    private static List<Integer> walk(RowStore store, ReadOptions mode) {
+    private static List<Integer> walk(RowStore store, ReadMode mode) {
         List<Integer> found = new ArrayList<>();
         try (RowCursor cursor = store.cursor(Family.META, FROM, TO, mode)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
@@ -80,16 +80,16 @@ class GapCursorTest {
             delete(store, keys / 2 + 1, keys - 1);
             store.flush();
             List<Integer> left = List.of(0, keys / 2, keys - 1);
-            assertThrows(WouldBlockException.class, () -> walk(store, ReadOptions.MEMORY));
-            assertEquals(left, walk(store, ReadOptions.DISK));
+            assertThrows(WouldBlockException.class, () -> walk(store, ReadMode.MEMORY));
+            assertEquals(left, walk(store, ReadMode.DISK));
             long before = store.stats().get("rows_skipped");
             for (int i = 0; i < 10; i++) {
-                assertEquals(left, walk(store, ReadOptions.MEMORY));
+                assertEquals(left, walk(store, ReadMode.MEMORY));
             }
             long skipped = store.stats().get("rows_skipped") - before;
             assertTrue(skipped <= 10 * 2 * (RocksDatabase.SKIPPED_MAX + 2), "skipped " + skipped);
             put(store, 100, 101);
-            assertEquals(List.of(0, 100, keys / 2, keys - 1), walk(store, ReadOptions.DISK));
+            assertEquals(List.of(0, 100, keys / 2, keys - 1), walk(store, ReadMode.DISK));
         }
     }
 
@@ -101,12 +101,12 @@ class GapCursorTest {
             put(store, 0, keys);
             store.flush();
             delete(store, 0, keys);
-            assertEquals(List.of(), walk(store, ReadOptions.DISK));
+            assertEquals(List.of(), walk(store, ReadMode.DISK));
             put(store, keys / 2, keys / 2 + 1);
             store.flush();
             delete(store, keys / 2, keys / 2 + 1);
-            assertEquals(List.of(), walk(store, ReadOptions.DISK));
-            assertEquals(List.of(), walk(store, ReadOptions.MEMORY));
+            assertEquals(List.of(), walk(store, ReadMode.DISK));
+            assertEquals(List.of(), walk(store, ReadMode.MEMORY));
         }
     }
 
@@ -119,10 +119,10 @@ class GapCursorTest {
             delete(store, 0, 50_000);
             store.flush();
             put(store, 7, 8);
-            assertEquals(List.of(7), walk(store, ReadOptions.DISK));
-            assertEquals(List.of(7), walk(store, ReadOptions.MEMORY));
+            assertEquals(List.of(7), walk(store, ReadMode.DISK));
+            assertEquals(List.of(7), walk(store, ReadMode.MEMORY));
             store.flush();
-            assertEquals(List.of(7), walk(store, ReadOptions.DISK));
+            assertEquals(List.of(7), walk(store, ReadMode.DISK));
         }
     }
 
@@ -147,7 +147,7 @@ class GapCursorTest {
             do {
                 last = !writer.isAlive();
                 Set<Integer> before = new TreeSet<>(written);
-                before.removeAll(new TreeSet<>(walk(store, ReadOptions.DISK)));
+                before.removeAll(new TreeSet<>(walk(store, ReadMode.DISK)));
                 assertEquals(Set.of(), before, "written, but not seen");
             } while (!last);
             writer.join();
@@ -217,7 +217,7 @@ class GapCursorTest {
         int from = random.nextBoolean() ? 0 : random.nextInt(MODEL_KEYS);
         Integer to = random.nextBoolean() ? null : from + random.nextInt(MODEL_KEYS);
         NavigableMap<Integer, Byte> rows = to == null ? model.tailMap(from, true) : model.subMap(from, true, to, false);
-        try (RowCursor cursor = store.cursor(Family.ROWS, key(from), to == null ? null : key(to), ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, key(from), to == null ? null : key(to), ReadMode.DISK)) {
             Map.Entry<Integer, Byte> at = null;
             boolean forward = random.nextBoolean();
             for (int move = 0; move < 300; move++) {
@@ -249,7 +249,7 @@ class GapCursorTest {
             store.flush();
             change(store, 0, 1, new byte[] {2});
             change(store, 1, 2, null);
-            try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadOptions.DISK)) {
+            try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadMode.DISK)) {
                 change(store, 0, 1, null);
                 change(store, 0, 2, new byte[] {3});
                 store.flush();

@@ -64,7 +64,7 @@ class GapsTest {
     private List<Long> due(long from, @Nullable Long to, int limit) {
         List<Long> found = new ArrayList<>();
         byte[] begin = from == 0 ? NOTHING : due(from);
-        try (RowCursor cursor = store.cursor(Family.EXPIRES, begin, to == null ? null : due(to), ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.EXPIRES, begin, to == null ? null : due(to), ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid() && found.size() < limit; cursor.next()) {
                 found.add(ByteBuffer.wrap(cursor.key()).getLong());
             }
@@ -111,8 +111,7 @@ class GapsTest {
 
     private int marks() {
         int found = 0;
-        try (RowCursor cursor =
-                store.cursor(Family.SYSTEM, new byte[] {KIND}, new byte[] {KIND + 1}, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.SYSTEM, new byte[] {KIND}, new byte[] {KIND + 1}, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 found++;
             }
@@ -189,7 +188,7 @@ class GapsTest {
         RowBatch batch = rows.newBatch();
         Arrays.stream(times).forEach(at -> batch.put(Family.EXPIRES, due(at), NOTHING));
         rows.write(batch);
-        return rows.cursor(Family.EXPIRES, NOTHING, null, ReadOptions.DISK);
+        return rows.cursor(Family.EXPIRES, NOTHING, null, ReadMode.DISK);
     }
 
     /** Lists the gaps, with a + for the position just after a key. */

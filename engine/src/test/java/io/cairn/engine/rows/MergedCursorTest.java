@@ -40,7 +40,7 @@ class MergedCursorTest {
             walk(store, random);
         }
         try (RowView reopened = RocksRowStore.openReadOnly(directory.resolve("rows"), RocksOptions.small())) {
-            try (RowCursor cursor = reopened.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK)) {
+            try (RowCursor cursor = reopened.cursor(Family.SCORES, new byte[0], null, ReadMode.DISK)) {
                 cursor.seekToFirst();
                 for (Map.Entry<byte[], byte[]> row : model.entrySet()) {
                     assertArrayEquals(row.getKey(), cursor.key());
@@ -87,7 +87,7 @@ class MergedCursorTest {
         }
         NavigableMap<byte[], byte[]> range =
                 to == null ? model.tailMap(from, true) : model.subMap(from, true, to, false);
-        try (RowCursor cursor = store.cursor(Family.SCORES, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.SCORES, from, to, ReadMode.DISK)) {
             Map.Entry<byte[], byte[]> at = null;
             for (int step = 0; step < 60; step++) {
                 byte[] key = key(random);

@@ -96,7 +96,7 @@ public final class RowModel {
 
     /** Checks that a disk store has a value row for each long meta row, and no other value rows. */
     public void checkValueRows(RowView view) {
-        try (RowCursor cursor = view.cursor(Family.VALUES, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.VALUES, new byte[0], null, ReadMode.DISK)) {
             cursor.seekToFirst();
             for (Map.Entry<byte[], byte[]> row : families[Family.META.ordinal()].entrySet()) {
                 if (SplitRow.isLong(row.getValue())) {
@@ -128,11 +128,11 @@ public final class RowModel {
                 int namespace = random.nextInt(3);
                 byte[] key = shortKey(random);
                 byte[] expected = rows.get(metaKey(namespace, key));
-                assertArrayEquals(expected, view.meta(KeyHash.of(namespace, key), namespace, key, ReadOptions.DISK));
-                assertArrayEquals(expected, view.get(family, metaKey(namespace, key), ReadOptions.DISK));
+                assertArrayEquals(expected, view.meta(KeyHash.of(namespace, key), namespace, key, ReadMode.DISK));
+                assertArrayEquals(expected, view.get(family, metaKey(namespace, key), ReadMode.DISK));
             } else {
                 byte[] key = key(random, family);
-                assertArrayEquals(rows.get(key), view.get(family, key, ReadOptions.DISK));
+                assertArrayEquals(rows.get(key), view.get(family, key, ReadMode.DISK));
             }
         }
     }
@@ -147,7 +147,7 @@ public final class RowModel {
         }
         TreeMap<byte[], byte[]> rows = families[family.ordinal()];
         NavigableMap<byte[], byte[]> range = to == null ? rows.tailMap(from, true) : rows.subMap(from, true, to, false);
-        try (RowCursor cursor = view.cursor(family, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, from, to, ReadMode.DISK)) {
             byte[] at = key(random, family);
             Map.Entry<byte[], byte[]> expected;
             switch (random.nextInt(4)) {
@@ -183,7 +183,7 @@ public final class RowModel {
     }
 
     private void checkAll(RowView view, Family family) {
-        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadMode.DISK)) {
             cursor.seekToFirst();
             for (Map.Entry<byte[], byte[]> row : families[family.ordinal()].entrySet()) {
                 same(row, cursor);

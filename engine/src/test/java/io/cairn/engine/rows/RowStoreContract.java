@@ -86,7 +86,7 @@ public abstract class RowStoreContract {
         int each = 10;
         Map<String, Integer> drawn = new HashMap<>();
         for (int i = 0; i < each * keys.size(); i++) {
-            RowCursor.Pick pick = Objects.requireNonNull(store.randomKey(3, keys.size(), ReadOptions.DISK, random));
+            RowCursor.Pick pick = Objects.requireNonNull(store.randomKey(3, keys.size(), ReadMode.DISK, random));
             assertEquals("row", text(pick.value()));
             drawn.merge(text(Arrays.copyOfRange(pick.key(), 4, pick.key().length)), 1, Integer::sum);
         }
@@ -104,7 +104,7 @@ public abstract class RowStoreContract {
             put(3, "key:" + i, "row");
         }
         Random random = new Random(1);
-        assertNotNull(store.randomKey(3, 20_000, ReadOptions.DISK, random));
+        assertNotNull(store.randomKey(3, 20_000, ReadMode.DISK, random));
         write(batch -> {
             for (int i = 0; i < 20_000; i++) {
                 if (i % 10_000 != 77) {
@@ -113,7 +113,7 @@ public abstract class RowStoreContract {
             }
         });
         assertDrawnEvenly(Set.of("key:77", "key:10077"), random);
-        assertNull(store.randomKey(5, 0, ReadOptions.DISK, random));
+        assertNull(store.randomKey(5, 0, ReadMode.DISK, random));
     }
 
     // ---- single rows
@@ -121,27 +121,27 @@ public abstract class RowStoreContract {
     @Test
     void readsBackWrittenRows() {
         write(batch -> batch.put(Family.ROWS, bytes("version1a"), bytes("x")));
-        assertEquals("x", text(store.get(Family.ROWS, bytes("version1a"), ReadOptions.DISK)));
-        assertNull(store.get(Family.ROWS, bytes("version1b"), ReadOptions.DISK));
-        assertNull(store.get(Family.SCORES, bytes("version1a"), ReadOptions.DISK));
+        assertEquals("x", text(store.get(Family.ROWS, bytes("version1a"), ReadMode.DISK)));
+        assertNull(store.get(Family.ROWS, bytes("version1b"), ReadMode.DISK));
+        assertNull(store.get(Family.SCORES, bytes("version1a"), ReadMode.DISK));
         write(batch -> batch.put(Family.ROWS, bytes("version1a"), bytes("y")));
-        assertEquals("y", text(store.get(Family.ROWS, bytes("version1a"), ReadOptions.DISK)));
+        assertEquals("y", text(store.get(Family.ROWS, bytes("version1a"), ReadMode.DISK)));
         write(batch -> batch.delete(Family.ROWS, bytes("version1a")));
-        assertNull(store.get(Family.ROWS, bytes("version1a"), ReadOptions.DISK));
+        assertNull(store.get(Family.ROWS, bytes("version1a"), ReadMode.DISK));
     }
 
     @Test
     void findsMetaRowsByHashAndByKey() {
         put(3, "key", "row");
         assertEquals("row", meta(3, "key"));
-        assertEquals("row", text(store.get(Family.META, fullKey(3, "key"), ReadOptions.DISK)));
+        assertEquals("row", text(store.get(Family.META, fullKey(3, "key"), ReadMode.DISK)));
         assertNull(meta(4, "key"));
         assertNull(meta(3, "ke"));
         put(3, "key", "other");
         assertEquals("other", meta(3, "key"));
         write(batch -> batch.deleteMeta(hash(3, "key"), 3, bytes("key")));
         assertNull(meta(3, "key"));
-        assertNull(store.get(Family.META, fullKey(3, "key"), ReadOptions.DISK));
+        assertNull(store.get(Family.META, fullKey(3, "key"), ReadMode.DISK));
         put(3, "key", "back");
         assertEquals("back", meta(3, "key"));
     }
@@ -157,7 +157,7 @@ public abstract class RowStoreContract {
             }
         });
         for (int i = 0; i < 100; i++) {
-            assertEquals(i % 2 == 0 ? null : "v" + i, text(store.meta(7, 1, bytes("k" + i), ReadOptions.DISK)));
+            assertEquals(i % 2 == 0 ? null : "v" + i, text(store.meta(7, 1, bytes("k" + i), ReadMode.DISK)));
         }
     }
 
@@ -171,10 +171,10 @@ public abstract class RowStoreContract {
             batch.putMeta(hash(0, ""), 0, FIRST, FIRST);
             batch.putMeta(hash(0, "big"), 0, bytes("big"), large);
         });
-        assertArrayEquals(FIRST, store.get(Family.SYSTEM, FIRST, ReadOptions.DISK));
-        assertArrayEquals(large, store.get(Family.SYSTEM, large, ReadOptions.DISK));
+        assertArrayEquals(FIRST, store.get(Family.SYSTEM, FIRST, ReadMode.DISK));
+        assertArrayEquals(large, store.get(Family.SYSTEM, large, ReadMode.DISK));
         assertEquals("", meta(0, ""));
-        assertArrayEquals(large, store.meta(hash(0, "big"), 0, bytes("big"), ReadOptions.DISK));
+        assertArrayEquals(large, store.meta(hash(0, "big"), 0, bytes("big"), ReadMode.DISK));
     }
 
     @Test
@@ -208,7 +208,7 @@ public abstract class RowStoreContract {
             batch.clear();
             assertEquals(0, batch.size());
         }
-        assertEquals("value2", text(store.get(Family.ROWS, bytes("row19999"), ReadOptions.DISK)));
+        assertEquals("value2", text(store.get(Family.ROWS, bytes("row19999"), ReadMode.DISK)));
         batch.put(Family.SYSTEM, bytes("s"), bytes("t"));
         store.write(batch);
         assertEquals("[s=t]", scan(store, Family.SYSTEM, FIRST, null));
@@ -226,7 +226,7 @@ public abstract class RowStoreContract {
     @Test
     void iteratesInBothDirectionsWithinBounds() {
         putRows(Family.ROWS, "a", "b", "c", "d", "e");
-        try (RowCursor cursor = store.cursor(Family.ROWS, bytes("b"), bytes("e"), ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, bytes("b"), bytes("e"), ReadMode.DISK)) {
             assertFalse(cursor.valid());
             cursor.seekToFirst();
             assertEquals("b", at(cursor));
@@ -263,7 +263,7 @@ public abstract class RowStoreContract {
     @Test
     void iteratesToTheEmptyKey() {
         write(batch -> batch.put(Family.SYSTEM, new byte[0], bytes("row")));
-        try (RowCursor cursor = store.cursor(Family.SYSTEM, new byte[0], new byte[1], ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.SYSTEM, new byte[0], new byte[1], ReadMode.DISK)) {
             cursor.seekToFirst();
             assertTrue(cursor.valid());
             assertEquals("row", text(cursor.value()));
@@ -279,7 +279,7 @@ public abstract class RowStoreContract {
             }
         });
         for (Family family : List.of(Family.ROWS, Family.EXPIRES)) {
-            try (RowCursor cursor = store.cursor(family, FIRST, null, ReadOptions.DISK)) {
+            try (RowCursor cursor = store.cursor(family, FIRST, null, ReadMode.DISK)) {
                 cursor.seekToFirst();
                 for (int i = 0; i < 256; i++) {
                     byte[] key = cursor.key();
@@ -301,14 +301,14 @@ public abstract class RowStoreContract {
         put(-1, "x", "-1x");
         put(3, "c", "3c");
         List<String> rows = new ArrayList<>();
-        try (RowCursor cursor = store.cursor(Family.META, fullKey(2, ""), fullKey(3, ""), ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.META, fullKey(2, ""), fullKey(3, ""), ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 assertEquals(2, ByteBuffer.wrap(cursor.key()).getInt());
                 rows.add(text(cursor.value()));
             }
         }
         assertEquals(List.of("2a", "2b"), rows);
-        try (RowCursor cursor = store.cursor(Family.META, FIRST, null, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.META, FIRST, null, ReadMode.DISK)) {
             cursor.seekToLast();
             assertEquals("-1x", text(cursor.value()));
             cursor.prev();
@@ -319,7 +319,7 @@ public abstract class RowStoreContract {
     @Test
     void findsNothingInAnEmptyStore() {
         for (Family family : Family.values()) {
-            try (RowCursor cursor = store.cursor(family, FIRST, null, ReadOptions.DISK)) {
+            try (RowCursor cursor = store.cursor(family, FIRST, null, ReadMode.DISK)) {
                 cursor.seekToFirst();
                 assertFalse(cursor.valid());
                 cursor.seekToLast();
@@ -361,7 +361,7 @@ public abstract class RowStoreContract {
         store.drop(List.of(new RowRange(Family.ROWS, row(2), row(3)), new RowRange(Family.ROWS, row(4, 3), row(5, 2))));
         store.flush();
         assertEquals(10 + 10 + 3 + 8, count(store, Family.ROWS));
-        assertNotNull(store.get(Family.ROWS, row(3, 0), ReadOptions.DISK));
+        assertNotNull(store.get(Family.ROWS, row(3, 0), ReadMode.DISK));
 
         for (int i = 0; i < 1000; i++) {
             put(i % 2, "k" + i, "v" + i);
@@ -394,17 +394,17 @@ public abstract class RowStoreContract {
         try (checkpoint) {
             assertEquals("[a=a, b=b, c=c]", scan(checkpoint, Family.ROWS, FIRST, null));
             assertEquals("[]", scan(checkpoint, Family.SCORES, FIRST, null));
-            assertEquals("a", text(checkpoint.get(Family.ROWS, bytes("a"), ReadOptions.DISK)));
-            assertNull(checkpoint.get(Family.ROWS, bytes("bb"), ReadOptions.DISK));
-            assertEquals("old", text(checkpoint.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.DISK)));
-            assertEquals("old", text(checkpoint.meta(hash(1, "gone"), 1, bytes("gone"), ReadOptions.DISK)));
-            assertNull(checkpoint.meta(hash(2, "k2"), 2, bytes("k2"), ReadOptions.DISK));
+            assertEquals("a", text(checkpoint.get(Family.ROWS, bytes("a"), ReadMode.DISK)));
+            assertNull(checkpoint.get(Family.ROWS, bytes("bb"), ReadMode.DISK));
+            assertEquals("old", text(checkpoint.meta(hash(1, "k"), 1, bytes("k"), ReadMode.DISK)));
+            assertEquals("old", text(checkpoint.meta(hash(1, "gone"), 1, bytes("gone"), ReadMode.DISK)));
+            assertNull(checkpoint.meta(hash(2, "k2"), 2, bytes("k2"), ReadMode.DISK));
             assertEquals(2, count(checkpoint, Family.META));
         }
         assertEquals("[a=changed, bb=new, c=c]", scan(store, Family.ROWS, FIRST, null));
         assertEquals("reborn", meta(2, "k"));
         assertFalse(directory.resolve("checkpoint").toFile().exists());
-        assertThrows(StorageException.class, () -> checkpoint.get(Family.ROWS, bytes("a"), ReadOptions.DISK));
+        assertThrows(StorageException.class, () -> checkpoint.get(Family.ROWS, bytes("a"), ReadMode.DISK));
     }
 
     @Test
@@ -466,7 +466,7 @@ public abstract class RowStoreContract {
     }
 
     private static void assertFrozen(RowView view) {
-        byte[] last = view.get(Family.SYSTEM, bytes("last"), ReadOptions.DISK);
+        byte[] last = view.get(Family.SYSTEM, bytes("last"), ReadMode.DISK);
         int number = last == null ? 0 : Integer.parseInt(text(last));
         for (Family family : List.of(Family.META, Family.ROWS)) {
             Map<byte[], byte[]> first = rowsOf(view, family);
@@ -475,7 +475,7 @@ public abstract class RowStoreContract {
             for (Map.Entry<byte[], byte[]> row : first.entrySet()) {
                 assertTrue(Integer.parseInt(text(row.getValue())) <= number, "a row younger than the checkpoint");
                 assertArrayEquals(row.getValue(), second.get(row.getKey()));
-                assertArrayEquals(row.getValue(), view.get(family, row.getKey(), ReadOptions.DISK));
+                assertArrayEquals(row.getValue(), view.get(family, row.getKey(), ReadMode.DISK));
             }
         }
     }
@@ -529,15 +529,15 @@ public abstract class RowStoreContract {
     void refusesEverythingOnceClosed() {
         put(1, "k", "v");
         RowBatch batch = store.newBatch();
-        RowCursor cursor = store.cursor(Family.META, FIRST, null, ReadOptions.DISK);
+        RowCursor cursor = store.cursor(Family.META, FIRST, null, ReadMode.DISK);
         cursor.close();
         store.close();
         store.close();
-        assertThrows(StorageException.class, () -> store.get(Family.ROWS, bytes("a"), ReadOptions.DISK));
+        assertThrows(StorageException.class, () -> store.get(Family.ROWS, bytes("a"), ReadMode.DISK));
         assertThrows(StorageException.class, () -> meta(1, "k"));
         assertThrows(StorageException.class, () -> store.write(batch));
         assertThrows(StorageException.class, () -> store.flush());
-        assertThrows(StorageException.class, () -> store.cursor(Family.META, FIRST, null, ReadOptions.DISK));
+        assertThrows(StorageException.class, () -> store.cursor(Family.META, FIRST, null, ReadMode.DISK));
         assertThrows(StorageException.class, () -> store.checkpoint(directory.resolve("c")));
     }
 
@@ -573,7 +573,7 @@ public abstract class RowStoreContract {
 
     @Nullable
     protected String meta(int namespace, String key) {
-        return text(store.meta(hash(namespace, key), namespace, bytes(key), ReadOptions.DISK));
+        return text(store.meta(hash(namespace, key), namespace, bytes(key), ReadMode.DISK));
     }
 
     public static int hash(int namespace, String key) {
@@ -608,7 +608,7 @@ public abstract class RowStoreContract {
 
     public static String scan(RowView view, Family family, byte[] from, byte @Nullable [] to) {
         List<String> rows = new ArrayList<>();
-        try (RowCursor cursor = view.cursor(family, from, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, from, to, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 rows.add(text(cursor.key()) + "=" + text(cursor.value()));
             }
@@ -622,7 +622,7 @@ public abstract class RowStoreContract {
 
     private static Map<byte[], byte[]> rowsOf(RowView view, Family family) {
         TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
-        try (RowCursor cursor = view.cursor(family, FIRST, null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, FIRST, null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 assertNull(rows.put(cursor.key(), cursor.value()), "a row twice");
             }
@@ -632,7 +632,7 @@ public abstract class RowStoreContract {
 
     private static Map<byte[], byte[]> rowsOfBackwards(RowView view, Family family) {
         TreeMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
-        try (RowCursor cursor = view.cursor(family, FIRST, null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, FIRST, null, ReadMode.DISK)) {
             for (cursor.seekToLast(); cursor.valid(); cursor.prev()) {
                 assertNull(rows.put(cursor.key(), cursor.value()), "a row twice");
             }

@@ -8,7 +8,7 @@ import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.hash.HashEdit;
@@ -61,7 +61,7 @@ class ElementFormatTest {
     void longMemberIsAsDocumented() throws IOException {
         try (Workbench bench = bench(Limits.DEFAULT)) {
             setInRows(bench, "x".repeat(1030));
-            try (RowCursor rows = bench.store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
+            try (RowCursor rows = bench.store.cursor(Family.ROWS, new byte[0], null, ReadMode.DISK)) {
                 rows.seekToFirst();
                 byte[] key = rows.key();
                 assertDocumented("end of the key of a long member", Arrays.copyOfRange(key, 12 + 1024, key.length));

@@ -10,7 +10,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -181,7 +181,7 @@ class ElementToucherTest {
                 });
         EngineContext context = new EngineContext(Clock.SYSTEM);
         context.keyspace(new Keyspace(watched, null, AppliedState.empty(WalIdentity.of("f".repeat(40)), 16, 0, -1)));
-        assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadOptions.DISK));
+        assertEquals(null, watched.get(Family.ROWS, new byte[12], ReadMode.DISK));
         return context;
     }
 }

@@ -3,7 +3,7 @@ package io.cairn.engine.types;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import java.io.IOException;
 import java.io.InputStream;
@@ -31,7 +31,7 @@ public final class FormatPage {
 
     /** Asserts that a family holds these rows alone: {@code key 1 of the ...}, {@code value 1 of the ...}, and so on. */
     public static void assertDocumentedRows(Workbench bench, Family family, String what, int count) throws IOException {
-        try (RowCursor rows = bench.store.cursor(family, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor rows = bench.store.cursor(family, new byte[0], null, ReadMode.DISK)) {
             int number = 0;
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 number++;

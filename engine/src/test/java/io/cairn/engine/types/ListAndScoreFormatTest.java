@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.list.Lists;
@@ -77,7 +77,7 @@ class ListAndScoreFormatTest {
             edit.add(bytes("x".repeat(1030)), 1);
             edit.finish();
             bench.commit();
-            try (RowCursor rows = bench.store.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK)) {
+            try (RowCursor rows = bench.store.cursor(Family.SCORES, new byte[0], null, ReadMode.DISK)) {
                 rows.seekToFirst();
                 byte[] key = rows.key();
                 assertDocumented(
@@ -102,7 +102,7 @@ class ListAndScoreFormatTest {
                     .putLong(MetaRow.version(row))
                     .putLong(-1)
                     .array();
-            try (RowCursor rows = bench.store.cursor(Family.SCORES, from, null, ReadOptions.DISK)) {
+            try (RowCursor rows = bench.store.cursor(Family.SCORES, from, null, ReadMode.DISK)) {
                 rows.seekToFirst();
                 assertDocumented("key of the root", rows.key());
                 assertDocumented("value of the root", rows.value());

@@ -13,7 +13,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
@@ -61,7 +61,7 @@ final class ValueReadAheadTest {
         }
         loader.finish();
         view = store.checkpoint(directory.resolve("checkpoint"));
-        try (RowCursor rows = view.cursor(Family.META, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor rows = view.cursor(Family.META, new byte[0], null, ReadMode.DISK)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 keys.add(new ValueReadAhead.Key(0, rows.key(), rows.value(), view));
             }
@@ -123,7 +123,7 @@ final class ValueReadAheadTest {
         Random random = new Random(seed);
         fill(random);
         DiskReads.injectFaults(mode -> {
-            if (mode == ReadOptions.PREFETCH && reads.incrementAndGet() % 7 == 0) {
+            if (mode == ReadMode.PREFETCH && reads.incrementAndGet() % 7 == 0) {
                 throw new StorageException("injected");
             }
         });
@@ -205,7 +205,7 @@ final class ValueReadAheadTest {
         ScanLimit limit = new ScanLimit(1, versions[0], versions[5], versions[6], versions[20]);
         RowView watched = (RowView) Proxy.newProxyInstance(
                 RowView.class.getClassLoader(), new Class<?>[] {RowView.class}, (proxy, method, arguments) -> {
-                    if (method.getName().equals("cursor") && arguments[3] == ReadOptions.PREFETCH) {
+                    if (method.getName().equals("cursor") && arguments[3] == ReadMode.PREFETCH) {
                         long from = ByteBuffer.wrap((byte[]) arguments[1]).getLong();
                         long to = ByteBuffer.wrap((byte[]) arguments[2]).getLong();
                         assertTrue(to <= limit.nextExcluded(from), from + " to " + to);

@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -51,36 +51,36 @@ public final class WouldBlockStore implements RowStore {
         return openCursors.get();
     }
 
-    private void maybeThrowWouldBlock(ReadOptions mode) {
+    private void maybeThrowWouldBlock(ReadMode mode) {
         if (!mode.mayWait() && random.nextInt(oneIn) == 0) {
             throw WouldBlockException.INSTANCE;
         }
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         maybeThrowWouldBlock(mode);
-        return store.get(family, key, ReadOptions.DISK);
+        return store.get(family, key, ReadMode.DISK);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
         maybeThrowWouldBlock(mode);
-        return store.meta(hash, namespace, key, ReadOptions.DISK);
+        return store.meta(hash, namespace, key, ReadMode.DISK);
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
-        return refusing(store.cursor(family, from, to, ReadOptions.DISK), mode);
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
+        return refusing(store.cursor(family, from, to, ReadMode.DISK), mode);
     }
 
     @Override
-    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadMode mode) {
         maybeThrowWouldBlock(mode);
-        return refusing(store.wholeCursor(part, from, to, count, ReadOptions.DISK), mode);
+        return refusing(store.wholeCursor(part, from, to, count, ReadMode.DISK), mode);
     }
 
-    private RowCursor refusing(RowCursor cursor, ReadOptions mode) {
+    private RowCursor refusing(RowCursor cursor, ReadMode mode) {
         openCursors.incrementAndGet();
         return new RowCursor() {
             @Override
@@ -143,9 +143,9 @@ public final class WouldBlockStore implements RowStore {
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator generator) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator generator) {
         maybeThrowWouldBlock(mode);
-        return store.randomKey(namespace, count, ReadOptions.DISK, generator);
+        return store.randomKey(namespace, count, ReadMode.DISK, generator);
     }
 
     @Override

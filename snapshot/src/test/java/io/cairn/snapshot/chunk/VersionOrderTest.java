@@ -17,7 +17,7 @@ import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.DiskReads;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbReadOptions;
@@ -98,14 +98,14 @@ class VersionOrderTest {
     void readsTheRowsWithoutASeekPerKey() throws IOException {
         try (Engine engine = engineWith(KEYS, 0);
                 Checkpoint checkpoint = engine.checkpoint()) {
-            List<ReadOptions> seeks = new CopyOnWriteArrayList<>();
+            List<ReadMode> seeks = new CopyOnWriteArrayList<>();
             DiskReads.injectFaults(seeks::add);
             try {
                 assertEquals(streams, sortedNames(checkpoint, UNLIMITED, () -> {}));
             } finally {
                 DiskReads.injectFaults(null);
             }
-            assertTrue(seeks.contains(ReadOptions.SEQUENTIAL) && seeks.size() < KEYS / 20, seeks::toString);
+            assertTrue(seeks.contains(ReadMode.SEQUENTIAL) && seeks.size() < KEYS / 20, seeks::toString);
         }
     }
 

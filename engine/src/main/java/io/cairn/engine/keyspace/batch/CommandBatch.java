@@ -11,7 +11,7 @@ import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
@@ -550,8 +550,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
         return log;
     }
 
-    ReadOptions readOptions() {
-        return access.readOptions();
+    ReadMode readMode() {
+        return access.readMode();
     }
 
     Keyspace current() {

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 interface DryRunReads {
-    /** The options for cursors. */
-    ReadOptions options();
+    /** The read mode for cursors. */
+    ReadMode readMode();
 
     /** Performs a point read, or postpones it and returns null. */
-    byte @Nullable [] read(Family family, Function<ReadOptions, byte @Nullable []> read);
+    byte @Nullable [] read(Family family, Function<ReadMode, byte @Nullable []> read);
 }

@@ -2,7 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ final class DryRunner implements DryRunReads {
 
     private final Consumer<List<Runnable>> inParallel;
     private final CommittableBatch batch;
-    private ReadOptions options = ReadOptions.PREFETCH;
+    private ReadMode readMode = ReadMode.PREFETCH;
     private int serialReads;
     private List<Runnable> collected = new ArrayList<>(0);
     private volatile boolean needsAnotherPass; // set by the threads that load the collected rows
@@ -51,14 +51,14 @@ final class DryRunner implements DryRunReads {
 
     /** Returns whether the command finds all its rows in memory. */
     boolean isCached(DryRun run) {
-        return pass(run, ReadOptions.MEMORY, DryRun.ALL);
+        return pass(run, ReadMode.MEMORY, DryRun.ALL);
     }
 
     /** Loads the command's rows. Returns false if they are too many, too large or unpredictable. */
     boolean load(DryRun run) {
         for (int pass = 0; ; pass++) {
             boolean isComplete =
-                    pass(run, ReadOptions.PREFETCH, pass < COLLECTING_PASSES ? run.serialReads() : DryRun.ALL);
+                    pass(run, ReadMode.PREFETCH, pass < COLLECTING_PASSES ? run.serialReads() : DryRun.ALL);
             if (collected.isEmpty()) {
                 return isComplete;
             }
@@ -72,8 +72,8 @@ final class DryRunner implements DryRunReads {
         }
     }
 
-    private boolean pass(DryRun run, ReadOptions mode, int serial) {
-        options = mode;
+    private boolean pass(DryRun run, ReadMode mode, int serial) {
+        readMode = mode;
         serialReads = serial;
         try {
             batch.begin();
@@ -91,27 +91,27 @@ final class DryRunner implements DryRunReads {
     }
 
     @Override
-    public ReadOptions options() {
-        return options;
+    public ReadMode readMode() {
+        return readMode;
     }
 
     @Override
-    public byte @Nullable [] read(Family family, Function<ReadOptions, byte @Nullable []> read) {
+    public byte @Nullable [] read(Family family, Function<ReadMode, byte @Nullable []> read) {
         // Each node of a rank index names the next one, and a value row is never absent.
         if (family == Family.SCORES || family == Family.VALUES || serialReads-- > 0) {
-            byte[] row = read.apply(options);
+            byte[] row = read.apply(readMode);
             if (row != null && row.length >= MAX_ROW_BYTES) {
                 throw WouldBlockException.INSTANCE;
             }
             return row;
         }
         try {
-            return read.apply(ReadOptions.MEMORY);
+            return read.apply(ReadMode.MEMORY);
         } catch (WouldBlockException e) {
             if (collected.size() == MAX_COLLECTED) {
                 throw e;
             }
-            collected.add(() -> loaded(family, read.apply(ReadOptions.PREFETCH)));
+            collected.add(() -> loaded(family, read.apply(ReadMode.PREFETCH)));
             return null;
         }
     }

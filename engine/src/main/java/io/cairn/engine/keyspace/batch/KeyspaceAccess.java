@@ -3,7 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A batch's hold on the keyspace lock, and the keyspace that it may use meanwhile. An open batch holds the lock in
  * shared mode, unless it is in exclusive mode, which spans any number of commits. A dry run takes no lock.
  *
- * <p>All reads of the batch get their {@link ReadOptions} here.
+ * <p>All reads of the batch get their {@link ReadMode} here.
  *
  * <p><i>Confined to the batch's thread.</i>
  */
@@ -103,45 +103,45 @@ final class KeyspaceAccess {
         avoidsDiskUnderLock = avoids;
     }
 
-    ReadOptions readOptions() {
+    ReadMode readMode() {
         if (dryRun != null) {
-            return dryRun.options();
+            return dryRun.readMode();
         }
         boolean mayWait = exclusive || (mayWaitForDisk && !(avoidsDiskUnderLock && held.holdsAny()));
-        return mayWait ? ReadOptions.DISK : ReadOptions.MEMORY;
+        return mayWait ? ReadMode.DISK : ReadMode.MEMORY;
     }
 
-    /** Like {@link #readOptions()}; {@code once} means that the row is unlikely to be read again. */
-    ReadOptions readOptions(boolean once) {
-        return once ? readOptions().once() : readOptions();
+    /** Like {@link #readMode()}; {@code once} means that the row is unlikely to be read again. */
+    ReadMode readMode(boolean once) {
+        return once ? readMode().once() : readMode();
     }
 
     /** Reads the stored meta row of a key, or only its head unless {@code withValue}. */
     byte @Nullable [] meta(int hash, int namespace, byte[] key, boolean withValue, boolean once) {
         RowStore store = keyspace().store();
         return dryRun == null
-                ? meta(store, hash, namespace, key, withValue, readOptions(once))
-                : dryRun.read(Family.META, options -> meta(store, hash, namespace, key, withValue, options));
+                ? meta(store, hash, namespace, key, withValue, readMode(once))
+                : dryRun.read(Family.META, readMode -> meta(store, hash, namespace, key, withValue, readMode));
     }
 
     private static byte @Nullable [] meta(
-            RowStore store, int hash, int namespace, byte[] key, boolean withValue, ReadOptions options) {
-        return withValue ? store.meta(hash, namespace, key, options) : store.head(hash, namespace, key, options);
+            RowStore store, int hash, int namespace, byte[] key, boolean withValue, ReadMode readMode) {
+        return withValue ? store.meta(hash, namespace, key, readMode) : store.head(hash, namespace, key, readMode);
     }
 
     /** Reads the complete meta row of a key whose head is known. */
     byte @Nullable [] value(int hash, int namespace, byte[] key) {
         RowStore store = keyspace().store();
         return dryRun == null
-                ? store.meta(hash, namespace, key, readOptions())
-                : dryRun.read(Family.VALUES, options -> store.meta(hash, namespace, key, options));
+                ? store.meta(hash, namespace, key, readMode())
+                : dryRun.read(Family.VALUES, readMode -> store.meta(hash, namespace, key, readMode));
     }
 
     /** Reads a stored row of ROWS, SCORES or SYSTEM. */
     byte @Nullable [] row(Family family, byte[] key, boolean once) {
         RowStore store = keyspace().store();
         return dryRun == null
-                ? store.get(family, key, readOptions(once))
-                : dryRun.read(family, options -> store.get(family, key, options));
+                ? store.get(family, key, readMode(once))
+                : dryRun.read(family, readMode -> store.get(family, key, readMode));
     }
 }

@@ -270,7 +270,7 @@ final class MetaOverlay {
         }
         return entry == ordered[size - 1]
                 ? lastStored
-                : access.keyspace().store().head(entry.hash, entry.namespace, entry.key, access.readOptions());
+                : access.keyspace().store().head(entry.hash, entry.namespace, entry.key, access.readMode());
     }
 
     /** Moves the rows that hold a value to a spill, and returns the heap that the entries still take. */

@@ -10,7 +10,7 @@ import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.IndexedCursor;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.NewerRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -96,9 +96,7 @@ public final class RowAccess {
 
     /** Like {@link #get} for several small rows of ROWS. Those that are not in memory are read in parallel. */
     public List<byte @Nullable []> getAll(List<byte[]> keys) {
-        if (keys.size() > 1
-                && access.readOptions().mayWait()
-                && access.keyspace().readPool() != null) {
+        if (keys.size() > 1 && access.readMode().mayWait() && access.keyspace().readPool() != null) {
             prefetch(keys);
         }
         List<byte @Nullable []> found = new ArrayList<>(keys.size());
@@ -112,10 +110,10 @@ public final class RowAccess {
         for (byte[] key : keys) {
             try {
                 if (rows.of(Family.ROWS).find(key) == null) {
-                    store.get(Family.ROWS, key, ReadOptions.MEMORY);
+                    store.get(Family.ROWS, key, ReadMode.MEMORY);
                 }
             } catch (WouldBlockException e) {
-                reads.add(() -> store.get(Family.ROWS, key, ReadOptions.PREFETCH));
+                reads.add(() -> store.get(Family.ROWS, key, ReadMode.PREFETCH));
             }
         }
         inParallel.accept(reads);
@@ -144,7 +142,7 @@ public final class RowAccess {
             visit(keys.get(0), to, visitor);
         } else {
             keys.forEach(key -> needs.countRow());
-            access.keyspace().store().visitAdjacent(keys, access.readOptions(mode.isQuiet()), visitor);
+            access.keyspace().store().visitAdjacent(keys, access.readMode(mode.isQuiet()), visitor);
         }
     }
 
@@ -229,26 +227,26 @@ public final class RowAccess {
             access.row(family, key, false);
             return -1;
         }
-        return access.keyspace().store().valueBytes(family, key, access.readOptions());
+        return access.keyspace().store().valueBytes(family, key, access.readMode());
     }
 
     /** A cursor over rows of any family as the batch sees them (EXPIRES: only what is committed). */
     public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to) {
         RowStore store = access.keyspace().store();
-        ReadOptions options = access.readOptions(mode.isQuiet());
-        return merged(family, from, to, (low, high, isLimited) -> store.cursor(family, low, high, options));
+        ReadMode readMode = access.readMode(mode.isQuiet());
+        return merged(family, from, to, (low, high, isLimited) -> store.cursor(family, low, high, readMode));
     }
 
     /** Like {@link #cursor}, for a command that reads most of a collection of {@code count} elements. */
     public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count) {
 
         RowStore store = access.keyspace().store();
-        ReadOptions options = access.readOptions(mode.isQuiet());
+        ReadMode readMode = access.readMode(mode.isQuiet());
         return merged(
                 part.family(),
                 from,
                 to,
-                (low, high, isLimited) -> store.wholeCursor(part, low, high == null ? to : high, count, options));
+                (low, high, isLimited) -> store.wholeCursor(part, low, high == null ? to : high, count, readMode));
     }
 
     private RowCursor merged(Family family, byte[] from, byte @Nullable [] to, GapCursor.Opener ofStore) {
@@ -269,7 +267,7 @@ public final class RowAccess {
                         gaps(family),
                         from,
                         to,
-                        access.readOptions().mayWait());
+                        access.readMode().mayWait());
         return access.mayWaitForDisk() ? seen : new CountedCursor(seen, needs::countRow);
     }
 
@@ -292,9 +290,7 @@ public final class RowAccess {
                 to,
                 count,
                 random,
-                wanted -> access.keyspace()
-                        .store()
-                        .random(family, from, to, count, wanted, access.readOptions(), random));
+                wanted -> access.keyspace().store().random(family, from, to, count, wanted, access.readMode(), random));
     }
 
     /** Returns the value types' decoded state by version. The map is cleared when the batch ends, spills or rolls back. */

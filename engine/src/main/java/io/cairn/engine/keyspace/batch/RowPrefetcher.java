@@ -3,7 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
@@ -71,7 +71,7 @@ public final class RowPrefetcher {
     public byte @Nullable [] readHead(int db, byte[] key) {
         Keyspace keyspace = context.keyspace();
         int namespace = keyspace.state().namespace(db, key);
-        return keyspace.store().head(KeyHash.of(namespace, key), namespace, key, ReadOptions.PREFETCH);
+        return keyspace.store().head(KeyHash.of(namespace, key), namespace, key, ReadMode.PREFETCH);
     }
 
     private byte @Nullable [] cachedPrefix(int db, byte[] key) {

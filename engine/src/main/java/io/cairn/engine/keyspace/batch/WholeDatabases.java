@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SlotImports;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import java.nio.charset.StandardCharsets;
@@ -146,7 +146,7 @@ public final class WholeDatabases {
     private RowCursor.@Nullable Pick storedKey(int db, long stored, RandomGenerator random) {
         AppliedState state = state();
         RowStore store = batch.current().store();
-        ReadOptions mode = batch.readOptions();
+        ReadMode mode = batch.readMode();
         if (!state.hasSlots()) {
             return store.randomKey(batch.namespace(db), stored, mode, random);
         }

@@ -2,7 +2,7 @@ package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -84,7 +84,7 @@ final class CountRows {
     /** Visits the rows, and returns false if it has skipped some. */
     static boolean read(RowView view, byte prefix, boolean skipsCorrupt, Visitor visitor) {
         byte[] to = {(byte) (prefix + 1)};
-        try (RowCursor cursor = view.cursor(Family.SYSTEM, new byte[] {prefix}, to, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SYSTEM, new byte[] {prefix}, to, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer counts = ByteBuffer.wrap(cursor.value());
                 int number = ByteBuffer.wrap(cursor.key()).getShort(1) & 0xFFFF;

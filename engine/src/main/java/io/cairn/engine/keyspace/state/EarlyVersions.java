@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -54,7 +54,7 @@ public final class EarlyVersions {
     public boolean isGarbage(long version) {
         // The order matters: a commit first removes the mark and then ends the early version.
         return !versions.isEarly(version)
-                && store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadOptions.DISK) != null;
+                && store.get(Family.SYSTEM, SystemRows.trashedVersion(version), ReadMode.DISK) != null;
     }
 
     /**
@@ -66,7 +66,7 @@ public final class EarlyVersions {
         byte[] to = SystemRows.versionStart(Long.MAX_VALUE);
         RowBatch marks = store.newBatch();
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor rows = store.cursor(family, from, to, ReadOptions.DISK)) {
+            try (RowCursor rows = store.cursor(family, from, to, ReadMode.DISK)) {
                 rows.seekToFirst();
                 while (rows.valid()) {
                     long version = ByteBuffer.wrap(rows.key()).getLong();

@@ -1,7 +1,7 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
@@ -40,8 +40,8 @@ public final class StateRows {
     }
 
     private static @Nullable AppliedState read(RowView view, int databases, boolean skipsCorrupt) {
-        byte[] applied = view.get(Family.SYSTEM, AppliedState.APPLIED_KEY, ReadOptions.DISK);
-        byte[] layout = view.get(Family.SYSTEM, AppliedState.LAYOUT_KEY, ReadOptions.DISK);
+        byte[] applied = view.get(Family.SYSTEM, AppliedState.APPLIED_KEY, ReadMode.DISK);
+        byte[] layout = view.get(Family.SYSTEM, AppliedState.LAYOUT_KEY, ReadMode.DISK);
         if (applied == null && layout == null) {
             return null;
         }

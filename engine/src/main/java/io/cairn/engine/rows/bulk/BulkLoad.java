@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.bulk;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -127,7 +127,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     /** Leaves no range tombstone, which would overlap all later files and keep them out of the last level. */
     private void deleteFrom(Family family, byte[] from) {
         byte[] last;
-        try (RowCursor rows = database.cursor(family, from, AFTER_ALL_VERSIONS, ReadOptions.DISK_ONCE)) {
+        try (RowCursor rows = database.cursor(family, from, AFTER_ALL_VERSIONS, ReadMode.DISK_ONCE)) {
             rows.seekToLast();
             if (!rows.valid()) {
                 return;

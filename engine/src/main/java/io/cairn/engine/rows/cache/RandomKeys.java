@@ -3,7 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ public final class RandomKeys implements CommitListener {
      * @param opener opens a cursor from a key to the end of the namespace that sees everything written before the call
      */
     public RowCursor.@Nullable Pick draw(
-            int namespace, long count, ReadOptions mode, RandomGenerator random, Function<byte[], RowCursor> opener) {
+            int namespace, long count, ReadMode mode, RandomGenerator random, Function<byte[], RowCursor> opener) {
         KeySample known = samples(namespace, count);
         if (!known.isScanComplete() && !mode.mayWait()) {
             throw WouldBlockException.INSTANCE;

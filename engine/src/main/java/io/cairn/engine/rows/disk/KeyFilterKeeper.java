@@ -3,7 +3,7 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.rocks.FamilyFiles;
@@ -222,7 +222,7 @@ final class KeyFilterKeeper {
         long estimate = estimatedKeys();
         long keys = 0;
         for (byte[] from = {}; from != null; ) {
-            try (RowCursor rows = database.cursor(Family.META, from, null, ReadOptions.DISK_ONCE)) {
+            try (RowCursor rows = database.cursor(Family.META, from, null, ReadMode.DISK_ONCE)) {
                 rows.seekToFirst();
                 for (int batch = 0; batch < BATCHES_PER_CURSOR && rows.valid(); batch++) {
                     if (isClosed || isCrowdedOut()) {

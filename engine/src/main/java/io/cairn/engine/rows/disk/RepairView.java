@@ -7,7 +7,7 @@ import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
 import io.cairn.engine.rows.MergedCursor;
 import io.cairn.engine.rows.NewerRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -64,7 +64,7 @@ final class RepairView implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         return store.get(family, key, mode);
     }
 
@@ -74,7 +74,7 @@ final class RepairView implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         RowCursor whole = cachedWhole(family, from, to);
         return whole == null ? store.cursor(family, from, to, mode) : whole;
     }

@@ -8,7 +8,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -200,22 +200,22 @@ public final class RocksRowStore implements DiskStore {
     // ---- reads
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         return reader.get(family, key, mode);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
         return reader.meta(hash, namespace, key, mode);
     }
 
     @Override
-    public byte @Nullable [] head(int hash, int namespace, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] head(int hash, int namespace, byte[] key, ReadMode mode) {
         return reader.head(hash, namespace, key, mode);
     }
 
     @Override
-    public int valueBytes(Family family, byte[] key, ReadOptions mode) {
+    public int valueBytes(Family family, byte[] key, ReadMode mode) {
         return reader.valueBytes(family, key, mode);
     }
 
@@ -242,8 +242,8 @@ public final class RocksRowStore implements DiskStore {
 
         int hash = RowHash.of(first.namespace(), first.name());
         byte[] row = first.needsValue()
-                ? meta(hash, first.namespace(), first.name(), ReadOptions.PREFETCH)
-                : head(hash, first.namespace(), first.name(), ReadOptions.PREFETCH);
+                ? meta(hash, first.namespace(), first.name(), ReadMode.PREFETCH)
+                : head(hash, first.namespace(), first.name(), ReadMode.PREFETCH);
         return bytes + (row == null ? 0 : row.length);
     }
 
@@ -280,12 +280,12 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return reader.cursor(family, from, to, mode);
     }
 
     @Override
-    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadOptions mode) {
+    public RowCursor wholeCursor(CollectionPart part, byte[] from, byte[] to, long count, ReadMode mode) {
         return reader.wholeCursor(part, from, to, count, mode);
     }
 
@@ -295,18 +295,18 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void visitAdjacent(List<byte[]> keys, ReadOptions mode, BiPredicate<byte[], byte[]> visitor) {
+    public void visitAdjacent(List<byte[]> keys, ReadMode mode, BiPredicate<byte[], byte[]> visitor) {
         reader.visitAdjacent(keys, mode, visitor);
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
         return reader.randomKey(namespace, count, mode, random);
     }
 
     @Override
     public List<RowCursor.Pick> random(
-            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadMode mode, RandomGenerator random) {
         return reader.random(family, from, to, count, wanted, mode, random);
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -90,7 +90,7 @@ final class ScoreBlockLoader {
     private void load(List<byte[]> keys) {
         isLoading.set(true);
         try (RowCursor rows =
-                database.cursor(Family.SCORES, new byte[0], null, ReadOptions.DISK, RocksDatabase.SKIPPED_MAX)) {
+                database.cursor(Family.SCORES, new byte[0], null, ReadMode.DISK, RocksDatabase.SKIPPED_MAX)) {
             for (int i = 0; i < keys.size() && !pool.threads().isStopped(); i++) {
                 rows.seek(keys.get(i));
             }

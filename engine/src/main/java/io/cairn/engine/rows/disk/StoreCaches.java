@@ -3,7 +3,7 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -88,7 +88,7 @@ final class StoreCaches {
         long rangeBytes = Math.min(cacheBytes / RANGES_SHARE, HeapLimit.RANGE_CACHE.bytes());
         this.ranges = cacheBytes > 0 ? new RangeCache(rangeBytes) : null;
         Function<Predicate<Family>, CacheWarmer> warmers = isDispensable -> new CacheWarmer(
-                (family, from, to) -> stored.cursor(family, from, to, ReadOptions.DISK_ONCE),
+                (family, from, to) -> stored.cursor(family, from, to, ReadMode.DISK_ONCE),
                 buffer,
                 writing,
                 new WarmupPace(database, isDispensable, () -> refillYields.getAsBoolean()));

@@ -3,7 +3,7 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
@@ -43,7 +43,7 @@ final class StoredRows {
     }
 
     /** Returns the key's row, or null if it has none. */
-    byte @Nullable [] find(Family family, int hash, int namespace, byte[] key, ReadOptions mode) {
+    byte @Nullable [] find(Family family, int hash, int namespace, byte[] key, ReadMode mode) {
         byte[] row = buffer.find(family, hash, namespace, key);
         if (row != null) {
             return row == RowChanges.DELETED ? null : row;
@@ -56,7 +56,7 @@ final class StoredRows {
     }
 
     /** Opens a cursor over the write buffer and RocksDB. */
-    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return merged(
                 family,
                 from,
@@ -70,7 +70,7 @@ final class StoredRows {
      * Opens a cursor for a range of about {@code bytes} bytes, which it reads at once. It throws
      * {@link WouldBlockException} at a long run of tombstones, whatever the mode.
      */
-    RowCursor shortCursor(Family family, byte[] from, byte[] to, ReadOptions mode, int bytes) {
+    RowCursor shortCursor(Family family, byte[] from, byte[] to, ReadMode mode, int bytes) {
         return merged(family, from, to, mode, (low, high, isLimited) -> {
             if (!isLimited) {
                 throw WouldBlockException.INSTANCE;
@@ -80,7 +80,7 @@ final class StoredRows {
     }
 
     private RowCursor merged(
-            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, GapCursor.Opener flushed) {
+            Family family, byte[] from, byte @Nullable [] to, ReadMode mode, GapCursor.Opener flushed) {
         return GapCursor.merged(() -> buffer.pin(family), flushed, gaps.apply(family), from, to, mode.mayWait());
     }
 }

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.memory;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -86,7 +86,7 @@ final class MemoryCheckpoint implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         requireOpen();
         MemoryTable table = tables[family.ordinal()];
         long prefix = table.prefix(key);
@@ -105,7 +105,7 @@ final class MemoryCheckpoint implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         requireOpen();
         return new MemoryCursor(tables[family.ordinal()], this, from, to);
     }

@@ -4,7 +4,7 @@ import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyUsage;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -61,7 +61,7 @@ public final class MemoryRowStore implements RowStore {
     private int epoch;
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         requireOpen();
         MemoryTable table = tables[family.ordinal()];
         Partition partition = table.partition(table.prefix(key));
@@ -76,7 +76,7 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
         requireOpen();
         KeyNode node = node(hash, namespace, key);
         if (node == null) {
@@ -132,13 +132,13 @@ public final class MemoryRowStore implements RowStore {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         requireOpen();
         return new MemoryCursor(tables[family.ordinal()], null, from, to);
     }
 
     @Override
-    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
+    public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
         requireOpen();
         KeyNode node = randomNode(namespace, random);
         byte[] row = node == null ? null : node.row();
@@ -147,7 +147,7 @@ public final class MemoryRowStore implements RowStore {
 
     @Override
     public List<RowCursor.Pick> random(
-            Family family, byte[] from, byte[] to, long count, int wanted, ReadOptions mode, RandomGenerator random) {
+            Family family, byte[] from, byte[] to, long count, int wanted, ReadMode mode, RandomGenerator random) {
         requireOpen();
         MemoryTable table = tables[family.ordinal()];
         Partition partition = family == Family.ROWS ? table.partition(table.prefix(from)) : null;

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.StorageException;
@@ -181,7 +181,7 @@ final class FileMergeCursor implements RowCursor {
     /** A batch does not tell a deleted row from an unreadable one, and a single lookup does. */
     private byte @Nullable [] lookUp(byte[] found) {
         try {
-            return database.get(family, found, ReadOptions.DISK);
+            return database.get(family, found, ReadMode.DISK);
         } catch (CorruptStoreException e) {
             if (unreadable == null) {
                 throw e;

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanPool;
@@ -77,7 +77,7 @@ public final class InspectedStore implements RowView {
     }
 
     private List<Path> flushFiles() {
-        byte[] intent = database.get(Family.SYSTEM, SstIngester.INTENT, ReadOptions.DISK);
+        byte[] intent = database.get(Family.SYSTEM, SstIngester.INTENT, ReadMode.DISK);
         return FlushFile.decode(intent).stream()
                 .map(file -> directory.resolve(file.name()))
                 .toList();
@@ -116,7 +116,7 @@ public final class InspectedStore implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         return database.getComplete(family, key, mode);
     }
 
@@ -126,7 +126,7 @@ public final class InspectedStore implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return database.cursor(family, from, to, mode);
     }
 

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanPool;
@@ -65,7 +65,7 @@ public final class RocksCheckpoint implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         return database.getComplete(family, key, mode);
     }
 
@@ -93,7 +93,7 @@ public final class RocksCheckpoint implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         RowCursor rows = database.cursor(family, from, to, mode);
         return family == Family.META
                 ? new JoinedCursor(rows, () -> database.cursor(Family.VALUES, from, to, mode.once()))

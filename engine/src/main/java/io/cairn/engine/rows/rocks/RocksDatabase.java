@@ -7,7 +7,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.SplitRow;
@@ -35,6 +35,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -81,12 +82,10 @@ public final class RocksDatabase {
     private final RocksDB db;
     private final RocksTuning tuning;
     private final ColumnFamilyHandle[] handles;
-    private final org.rocksdb.ReadOptions diskReads = new org.rocksdb.ReadOptions();
-    private final org.rocksdb.ReadOptions uncachedReads = new org.rocksdb.ReadOptions().setFillCache(false);
-    private final org.rocksdb.ReadOptions memoryReads =
-            new org.rocksdb.ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
-    private final org.rocksdb.ReadOptions persistedReads =
-            new org.rocksdb.ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
+    private final ReadOptions diskReads = new ReadOptions();
+    private final ReadOptions uncachedReads = new ReadOptions().setFillCache(false);
+    private final ReadOptions memoryReads = new ReadOptions().setReadTier(ReadTier.BLOCK_CACHE_TIER);
+    private final ReadOptions persistedReads = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
     private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
 
     /** The lookups of the other column families always fill the block cache. */
@@ -370,7 +369,7 @@ public final class RocksDatabase {
         return isCacheHeld;
     }
 
-    private org.rocksdb.ReadOptions diskReads() {
+    private ReadOptions diskReads() {
         return isCacheHeld ? uncachedReads : diskReads;
     }
 
@@ -390,7 +389,7 @@ public final class RocksDatabase {
 
     private List<byte @Nullable []> getAll(Family family, List<byte[]> keys, boolean fillsCache, long maxBytes) {
         int stripe = gate.enter();
-        try (org.rocksdb.ReadOptions how = new org.rocksdb.ReadOptions()) {
+        try (ReadOptions how = new ReadOptions()) {
             how.setFillCache(fillsCache && !isCacheHeld).setValueSizeSoftLimit(maxBytes);
             reads.beginBatch();
             return db.multiGetAsList(how, Collections.nCopies(keys.size(), handle(family)), keys);
@@ -403,12 +402,12 @@ public final class RocksDatabase {
         }
     }
 
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         if (lacks(family)) {
             return null;
         }
         BlockAdmission admission = isCacheHeld ? null : admissions.get(family);
-        org.rocksdb.ReadOptions how = admission == null || admission.admits() ? diskReads() : uncachedReads;
+        ReadOptions how = admission == null || admission.admits() ? diskReads() : uncachedReads;
         int stripe = gate.enter();
         try {
             byte[] row;
@@ -433,7 +432,7 @@ public final class RocksDatabase {
     }
 
     /** The length of a row, or -1 if it does not exist. */
-    public int valueBytes(Family family, byte[] key, ReadOptions mode) {
+    public int valueBytes(Family family, byte[] key, ReadMode mode) {
         if (!mode.mayWait()) {
             byte[] row = get(family, key, mode);
             return row == null ? -1 : row.length;
@@ -444,7 +443,7 @@ public final class RocksDatabase {
     }
 
     /** Like {@link #get}, but joins a head with its value row. Nothing may write to the database meanwhile. */
-    byte @Nullable [] getComplete(Family family, byte[] key, ReadOptions mode) {
+    byte @Nullable [] getComplete(Family family, byte[] key, ReadMode mode) {
         byte[] row = get(family, key, mode);
         return family == Family.META && row != null && SplitRow.isHead(row)
                 ? SplitRow.join(row, get(Family.VALUES, key, mode))
@@ -463,7 +462,7 @@ public final class RocksDatabase {
         }
     }
 
-    private byte @Nullable [] read(Family family, byte[] key, org.rocksdb.ReadOptions how) throws RocksDBException {
+    private byte @Nullable [] read(Family family, byte[] key, ReadOptions how) throws RocksDBException {
         byte[] buffer = BUFFERS.get().value;
         ColumnFamilyHandle handle = handles[family.ordinal()];
         int length = db.get(handle, how, key, buffer);
@@ -512,19 +511,19 @@ public final class RocksDatabase {
         }
     }
 
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         // A thread that must not block on disk I/O must not skip an unlimited number of tombstones either.
         return cursor(family, from, to, mode, mode.mayWait() ? 0 : SKIPPED_MAX);
     }
 
     /** Opens a cursor with a limit on skipped tombstones; see {@link RocksCursor}. */
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode, long skippedMax) {
         return cursor(family, from, to, mode, skippedMax, 0);
     }
 
     /** Also sets how far the cursor reads ahead; see {@link RocksCursor}. */
     public RowCursor cursor(
-            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax, int readAheadBytes) {
+            Family family, byte[] from, byte @Nullable [] to, ReadMode mode, long skippedMax, int readAheadBytes) {
         if (lacks(family)) {
             return cursor(Family.SYSTEM, INTERNAL_ROWS, INTERNAL_ROWS, mode, skippedMax); // an empty range
         }
@@ -544,7 +543,7 @@ public final class RocksDatabase {
     }
 
     private RocksCursor iterator(
-            Family family, byte[] from, byte @Nullable [] to, ReadOptions mode, long skippedMax, int readAheadBytes) {
+            Family family, byte[] from, byte @Nullable [] to, ReadMode mode, long skippedMax, int readAheadBytes) {
         int stripe = gate.enter();
         try {
             RocksCursor cursor =
@@ -564,7 +563,7 @@ public final class RocksDatabase {
         byte[] middle = from;
         boolean half = false;
         long seen = 0;
-        try (RocksCursor cursor = iterator(family, low, high, ReadOptions.DISK, 0, 0)) {
+        try (RocksCursor cursor = iterator(family, low, high, ReadMode.DISK, 0, 0)) {
             if (backward) {
                 cursor.seekToLast();
             } else {

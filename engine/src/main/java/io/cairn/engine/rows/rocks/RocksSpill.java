@@ -4,7 +4,7 @@ import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -196,7 +196,7 @@ public final class RocksSpill implements Spill {
 
     /** An ingestion reads the blocks at the start of its range. A corrupt one must fail the write before it is logged. */
     private void requireReadable(RowRange range) {
-        try (RowCursor stored = store.cursor(range.family(), range.from(), range.to(), ReadOptions.DISK_ONCE, 0)) {
+        try (RowCursor stored = store.cursor(range.family(), range.from(), range.to(), ReadMode.DISK_ONCE, 0)) {
             stored.seekToFirst();
         }
         if (!store.corruption().files().isEmpty()) {

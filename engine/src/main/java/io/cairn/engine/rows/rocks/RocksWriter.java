@@ -27,6 +27,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
@@ -175,7 +176,7 @@ public final class RocksWriter implements AutoCloseable {
     public long countRows(Family family) {
         long[] count = {0};
         database.work("count rows", db -> {
-            try (org.rocksdb.ReadOptions once = new org.rocksdb.ReadOptions().setFillCache(false);
+            try (ReadOptions once = new ReadOptions().setFillCache(false);
                     RocksIterator rows = db.newIterator(database.handle(family), once)) {
                 for (rows.seekToFirst(); rows.isValid(); rows.next()) {
                     if (compactionsCanceled) {

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.ScanPool;
@@ -48,7 +48,7 @@ public final class SalvagedStore implements RowView {
             RocksDirectory.validate(temporary);
             database = open(temporary, true);
             Map<byte[], byte[]> stateRows = StateCopy.read(directory, database);
-            if (stateRows.isEmpty() && database.get(Family.SYSTEM, SstIngester.INTENT, ReadOptions.DISK) != null) {
+            if (stateRows.isEmpty() && database.get(Family.SYSTEM, SstIngester.INTENT, ReadMode.DISK) != null) {
                 database.close();
                 completeFlush(directory, temporary);
                 database = open(temporary, true);
@@ -96,7 +96,7 @@ public final class SalvagedStore implements RowView {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         byte[] copied = family == Family.SYSTEM ? stateRows.get(key) : null;
         return copied != null ? copied : database.getComplete(family, key, mode);
     }
@@ -107,7 +107,7 @@ public final class SalvagedStore implements RowView {
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return database.cursor(family, from, to, mode);
     }
 

@@ -3,7 +3,7 @@ package io.cairn.engine.rows.rocks;
 import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.Spill;
@@ -113,7 +113,7 @@ public final class SstIngester {
         this.writer = writer;
         this.directory = directory;
         this.pacer = new FlushPacer(database.tuning().limiter());
-        for (FlushFile file : FlushFile.decode(database.get(Family.SYSTEM, INTENT, ReadOptions.DISK))) {
+        for (FlushFile file : FlushFile.decode(database.get(Family.SYSTEM, INTENT, ReadMode.DISK))) {
             if (!Files.exists(path(file))) {
                 throw new CorruptStoreException("row store " + directory + " is missing the file " + file.name()
                         + CorruptStoreException.ADVICE);
@@ -130,7 +130,7 @@ public final class SstIngester {
 
     /** The {@link Memtable#lastFrame} of the last flushed memtable, or 0 if there is none. */
     public long flushedFrame() {
-        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK);
+        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadMode.DISK);
         return row == null ? 0 : ByteBuffer.wrap(row).getLong();
     }
 
@@ -139,7 +139,7 @@ public final class SstIngester {
      * none. The ID shares a row with the flushed frame, so the flush of a release that does not know it removes it.
      */
     public long flushId() {
-        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK);
+        byte[] row = database.get(Family.SYSTEM, FLUSHED, ReadMode.DISK);
         return row == null || row.length < 2 * Long.BYTES
                 ? NO_FLUSH_ID
                 : ByteBuffer.wrap(row).getLong(Long.BYTES);
@@ -531,7 +531,7 @@ public final class SstIngester {
         rows.seekToFirst();
         byte[] end = Arrays.copyOf(last, last.length + 1);
         try (RowCursor stored =
-                database.cursor(family, rows.key(), end, ReadOptions.DISK_ONCE, RocksDatabase.SKIPPED_MAX)) {
+                database.cursor(family, rows.key(), end, ReadMode.DISK_ONCE, RocksDatabase.SKIPPED_MAX)) {
             stored.seekToFirst();
             return !stored.valid();
         } catch (WouldBlockException e) {

@@ -9,6 +9,7 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.Options;
+import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
 import org.rocksdb.SstFileReader;
@@ -33,7 +34,7 @@ final class SstKeys implements AutoCloseable {
         try {
             SstFileReader reader = own(new SstFileReader(own(new Options())));
             reader.open(file.toString());
-            org.rocksdb.ReadOptions bounds = own(new org.rocksdb.ReadOptions()).setFillCache(false);
+            ReadOptions bounds = own(new ReadOptions()).setFillCache(false);
             bounds.setIterateLowerBound(own(new Slice(from))).setIterateUpperBound(own(new Slice(to)));
             iterator = own(reader.newIterator(bounds));
         } catch (RocksDBException e) {

@@ -2,7 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.SystemError;
@@ -56,7 +56,7 @@ public final class StateCopy {
     public synchronized void update() {
         long latest = latestSequence(database);
         try {
-            if (latest != sequence && database.get(Family.SYSTEM, SstIngester.INTENT, ReadOptions.DISK) == null) {
+            if (latest != sequence && database.get(Family.SYSTEM, SstIngester.INTENT, ReadMode.DISK) == null) {
                 rows = currentRows();
                 if (rows.size() == KEYS.size()) {
                     write(latest);
@@ -77,7 +77,7 @@ public final class StateCopy {
         for (byte[] key : KEYS) {
             byte[] row;
             try {
-                row = database.get(Family.SYSTEM, key, ReadOptions.DISK);
+                row = database.get(Family.SYSTEM, key, ReadMode.DISK);
             } catch (CorruptStoreException e) {
                 // The last flush has not changed the layout if the lookup reaches an older file.
                 row = Arrays.equals(key, StateKeys.LAYOUT) && !isFailing && isInOlderFile(e) ? rows.get(key) : null;

@@ -3,7 +3,7 @@ package io.cairn.engine.types.bloom;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.spi.ValueCommands;
@@ -62,7 +62,7 @@ final class BitmapReader implements AutoCloseable {
                         Family.ROWS,
                         BloomRows.key(version, offset),
                         SystemRows.versionStart(version + 1),
-                        ReadOptions.DISK);
+                        ReadMode.DISK);
                 cursor = pages;
                 pages.seekToFirst();
             }

@@ -3,7 +3,7 @@ package io.cairn.engine.types.element;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -43,19 +43,19 @@ public final class BatchElements implements RowView, RowBatch {
     }
 
     @Override
-    public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
         return keeping && family == Family.ROWS
                 ? batch.rows().getAndKeep(key, false)
                 : batch.rows().get(family, key);
     }
 
     @Override
-    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+    public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
         throw noKeys();
     }
 
     @Override
-    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+    public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
         return batch.rows().cursor(family, from, to);
     }
 

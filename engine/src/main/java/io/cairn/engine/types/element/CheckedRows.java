@@ -4,7 +4,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import java.util.Arrays;
@@ -37,7 +37,7 @@ public final class CheckedRows {
 
     /** Opens a cursor at the value's first row at or after a key. */
     public RowCursor cursor(Family family, byte[] from) {
-        RowCursor cursor = view.cursor(family, from, ElementRows.end(version), ReadOptions.DISK);
+        RowCursor cursor = view.cursor(family, from, ElementRows.end(version), ReadMode.DISK);
         try {
             cursor.seekToFirst();
             return cursor;
@@ -56,7 +56,7 @@ public final class CheckedRows {
                 if (isFound) {
                     cursor.next();
                 } else {
-                    require(view.get(Family.ROWS, key, ReadOptions.DISK) == null, "a scan misses a row");
+                    require(view.get(Family.ROWS, key, ReadMode.DISK) == null, "a scan misses a row");
                 }
             }
             require(!cursor.valid(), "a row lies beyond the end of the value");

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -96,7 +96,7 @@ public enum HashType implements MemberType {
 
     private static RowCursor rows(byte[] row, RowView view) {
         long version = MetaRow.version(row);
-        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK);
+        return view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadMode.DISK);
     }
 
     private static void drainPacked(byte[] row, boolean timed, EntrySink sink) throws IOException {
@@ -127,7 +127,7 @@ public enum HashType implements MemberType {
                                 Family.SCORES,
                                 FieldTimes.fieldsStart(version),
                                 FieldTimes.timesStart(version),
-                                ReadOptions.DISK)) {
+                                ReadMode.DISK)) {
             if (times != null) {
                 times.seekToFirst();
             }

@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.element.CheckedRows;
 import io.cairn.engine.types.spi.ModuleType;
@@ -48,8 +48,7 @@ public enum JsonType implements ModuleType {
 
     @Override
     public void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        Document document =
-                Document.open(DocumentRows.readOnly(id -> view.get(Family.ROWS, id, ReadOptions.DISK)), row);
+        Document document = Document.open(DocumentRows.readOnly(id -> view.get(Family.ROWS, id, ReadMode.DISK)), row);
         ModuleValue.Text text = new ModuleValue.Text(document.length(), document.stream());
         sink.module(
                 db, key, MetaRow.expireAtMillis(row), ValueType.JSON, ModuleValue.of(WRITTEN_VERSION, List.of(text)));

@@ -1,7 +1,7 @@
 package io.cairn.engine.types.list;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.WouldBlockException;
@@ -66,7 +66,7 @@ final class ListBlocks implements AutoCloseable {
             reading(key, false);
         }
         try {
-            return view.get(Family.ROWS, key, ReadOptions.DISK);
+            return view.get(Family.ROWS, key, ReadMode.DISK);
         } catch (WouldBlockException e) {
             reading(key, true);
             throw e;
@@ -98,8 +98,8 @@ final class ListBlocks implements AutoCloseable {
                         Family.ROWS,
                         ListRows.key(version, ListBlock.number(from)),
                         ListRows.key(version, number + 1),
-                        ReadOptions.DISK)
-                : view.cursor(Family.ROWS, key, ListRows.key(version, ListBlock.number(to) + 1), ReadOptions.DISK);
+                        ReadMode.DISK)
+                : view.cursor(Family.ROWS, key, ListRows.key(version, ListBlock.number(to) + 1), ReadMode.DISK);
         cursor = rows;
         if (backward) {
             rows.seekToLast();

@@ -8,7 +8,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.Slices;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -536,7 +536,7 @@ final class ListRows {
                     sink.element(
                             block.isOutside()
                                     ? outside(
-                                            view.get(Family.ROWS, outsideKey(version, position), ReadOptions.DISK),
+                                            view.get(Family.ROWS, outsideKey(version, position), ReadMode.DISK),
                                             version,
                                             position)
                                     : block.copy());

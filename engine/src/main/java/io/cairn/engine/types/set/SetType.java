@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -47,8 +47,8 @@ public enum SetType implements MemberType {
         sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.SET, count(row));
         if (MetaRow.inRows(row)) {
             long version = MetaRow.version(row);
-            try (RowCursor rows = view.cursor(
-                    Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadOptions.DISK)) {
+            try (RowCursor rows =
+                    view.cursor(Family.ROWS, ElementRows.bound(version, 0), ElementRows.end(version), ReadMode.DISK)) {
                 for (rows.seekToFirst(); rows.valid(); rows.next()) {
                     sink.element(ElementRows.element(rows.key(), rows.value()).member());
                 }

@@ -7,7 +7,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import java.io.IOException;
@@ -220,7 +220,7 @@ final class StreamDrain {
     }
 
     private RowCursor cursor(byte[] from, byte[] to) {
-        return view.cursor(Family.ROWS, from, to, ReadOptions.DISK);
+        return view.cursor(Family.ROWS, from, to, ReadMode.DISK);
     }
 
     private void expect(String what, long counted, long found) {

@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -316,13 +316,13 @@ public final class Strings {
         byte[] end = SystemRows.versionStart(MetaRow.version(row) + 1);
         int length = Math.toIntExact(length(row));
         if (length > EntrySink.LONG_STRING_BYTES) {
-            try (RowCursor chunks = view.cursor(Family.ROWS, first, end, ReadOptions.DISK)) {
+            try (RowCursor chunks = view.cursor(Family.ROWS, first, end, ReadMode.DISK)) {
                 sink.longString(db, key, expireAtMillis, length, new StringStream(chunks, length));
             }
             return;
         }
         byte[] value = new byte[length];
-        copyChunks(() -> view.cursor(Family.ROWS, first, end, ReadOptions.DISK), 0, value);
+        copyChunks(() -> view.cursor(Family.ROWS, first, end, ReadMode.DISK), 0, value);
         sink.string(db, key, expireAtMillis, value);
     }
 

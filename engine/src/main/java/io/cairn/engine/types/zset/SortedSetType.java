@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -59,9 +59,9 @@ public enum SortedSetType implements MemberType {
         long version = MetaRow.version(row);
         SortedSetMeta ends = new SortedSetMeta(row);
         long sent = 0;
-        try (RowCursor rows = view.cursor(Family.SCORES, ends.from(), ends.to(), ReadOptions.DISK)) {
+        try (RowCursor rows = view.cursor(Family.SCORES, ends.from(), ends.to(), ReadMode.DISK)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                Scored scored = ScoreRows.scored(rows, rowKey -> view.get(Family.ROWS, rowKey, ReadOptions.DISK));
+                Scored scored = ScoreRows.scored(rows, rowKey -> view.get(Family.ROWS, rowKey, ReadMode.DISK));
                 sink.scored(scored.member(), scored.score());
                 sent++;
             }

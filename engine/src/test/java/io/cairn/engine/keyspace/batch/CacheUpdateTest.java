@@ -16,7 +16,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.BatchRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -175,7 +175,7 @@ class CacheUpdateTest {
             ((BatchRows) rows).ended().add(null);
             assertThrows(NullPointerException.class, () -> store.write(rows));
             store.awaitRowCache();
-            assertEquals(2, number(store.meta(hash, 0, key, ReadOptions.DISK)));
+            assertEquals(2, number(store.meta(hash, 0, key, ReadMode.DISK)));
         }
     }
 
@@ -306,7 +306,7 @@ class CacheUpdateTest {
 
     /** Reads from the store without waiting for any commit. */
     private long cached(String key) {
-        return number(keyspace.store().meta(KeyHash.of(0, bytes(key)), 0, bytes(key), ReadOptions.DISK));
+        return number(keyspace.store().meta(KeyHash.of(0, bytes(key)), 0, bytes(key), ReadMode.DISK));
     }
 
     private static byte[] row(long number, int bytes) {

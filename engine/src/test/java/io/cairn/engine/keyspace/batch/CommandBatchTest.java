@@ -19,7 +19,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
@@ -172,8 +172,8 @@ class CommandBatchTest {
         assertEquals(1, keyspace.state().keys(0));
         assertEquals(0, keyspace.state().keys(1));
         assertEquals(0, keyspace.state().namespace(0));
-        assertNull(store.get(Family.SYSTEM, SystemRows.trashedNamespace(0), ReadOptions.DISK));
-        assertNotNull(store.get(Family.SYSTEM, SystemRows.trashedNamespace(1), ReadOptions.DISK));
+        assertNull(store.get(Family.SYSTEM, SystemRows.trashedNamespace(0), ReadMode.DISK));
+        assertNotNull(store.get(Family.SYSTEM, SystemRows.trashedNamespace(1), ReadMode.DISK));
         batch.begin(NOW);
         assertNotNull(batch.read(0, bytes("k")));
         assertNull(batch.read(0, bytes("new")));
@@ -234,8 +234,8 @@ class CommandBatchTest {
         batch.commit();
         assertEquals(2, keyspace.state().keys(0));
         assertEquals(1, keyspace.state().expires(0));
-        assertNull(store.get(Family.EXPIRES, SystemRows.expiry(NOW + 5, 0, bytes("b")), ReadOptions.DISK));
-        assertNotNull(store.get(Family.EXPIRES, SystemRows.expiry(NOW + 9, 0, bytes("b")), ReadOptions.DISK));
+        assertNull(store.get(Family.EXPIRES, SystemRows.expiry(NOW + 5, 0, bytes("b")), ReadMode.DISK));
+        assertNotNull(store.get(Family.EXPIRES, SystemRows.expiry(NOW + 9, 0, bytes("b")), ReadMode.DISK));
     }
 
     @Test
@@ -364,8 +364,8 @@ class CommandBatchTest {
         batch.set(0, bytes("b"), moved);
         batch.set(0, bytes("a"), null);
         batch.commit();
-        assertNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(one), ReadOptions.DISK));
-        assertNotNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(two), ReadOptions.DISK));
+        assertNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(one), ReadMode.DISK));
+        assertNotNull(store.get(Family.SYSTEM, SystemRows.trashedVersion(two), ReadMode.DISK));
         assertEquals(1, keyspace.state().keys(0));
     }
 

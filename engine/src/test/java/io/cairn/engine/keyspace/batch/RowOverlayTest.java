@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -25,7 +25,7 @@ class RowOverlayTest {
     }
 
     private static RowCursor over(RowOverlay overlay, MemoryRowStore store, byte[] from, byte[] to) {
-        GapCursor.Opener stored = (low, high, isLimited) -> store.cursor(Family.ROWS, low, high, ReadOptions.DISK);
+        GapCursor.Opener stored = (low, high, isLimited) -> store.cursor(Family.ROWS, low, high, ReadMode.DISK);
         return GapCursor.merged(() -> overlay, stored, new Gaps(), from, to, true);
     }
 

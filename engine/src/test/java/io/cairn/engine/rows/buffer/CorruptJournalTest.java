@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -60,7 +60,7 @@ class CorruptJournalTest {
     }
 
     private static int last(RocksRowStore store) {
-        byte[] row = store.get(Family.SYSTEM, LAST, ReadOptions.DISK);
+        byte[] row = store.get(Family.SYSTEM, LAST, ReadMode.DISK);
         return row == null ? 0 : ByteBuffer.wrap(row).getInt();
     }
 
@@ -79,7 +79,7 @@ class CorruptJournalTest {
 
     private static void requireWhole(RocksRowStore store, int last, CharSequence history) {
         int found = 0;
-        try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, key(0), null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 found++;
                 assertEquals(found, ByteBuffer.wrap(cursor.key(), 1, 4).getInt(), "row of " + last + history);

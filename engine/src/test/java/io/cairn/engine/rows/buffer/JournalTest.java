@@ -9,7 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.Appender;
 import ch.qos.logback.core.AppenderBase;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowView;
@@ -78,13 +78,13 @@ class JournalTest {
     /** How many of the rows are there; they are the first ones. */
     private static int found(RowView store) {
         int found = 0;
-        while (found < ROWS && store.get(Family.SYSTEM, key(found), ReadOptions.DISK) != null) {
+        while (found < ROWS && store.get(Family.SYSTEM, key(found), ReadMode.DISK) != null) {
             found++;
         }
         for (int i = found; i < ROWS; i++) {
-            assertNull(store.get(Family.SYSTEM, key(i), ReadOptions.DISK), "row " + i + " behind a missing one");
+            assertNull(store.get(Family.SYSTEM, key(i), ReadMode.DISK), "row " + i + " behind a missing one");
         }
-        assertNotNull(store.get(Family.SYSTEM, FLUSHED, ReadOptions.DISK));
+        assertNotNull(store.get(Family.SYSTEM, FLUSHED, ReadMode.DISK));
         return found;
     }
 
@@ -121,7 +121,7 @@ class JournalTest {
             }
         }
         try (RocksRowStore store = open("boot")) {
-            assertNotNull(store.get(Family.SYSTEM, key(9), ReadOptions.DISK));
+            assertNotNull(store.get(Family.SYSTEM, key(9), ReadMode.DISK));
         }
     }
 
@@ -155,8 +155,8 @@ class JournalTest {
         RocksOptions smaller = RocksOptions.small().withWriteBufferBytes(FRAME_BYTES);
         try (RocksRowStore store = RocksRowStore.open(rows, smaller, "boot")) {
             store.flush();
-            assertNotNull(store.get(Family.SYSTEM, key(8), ReadOptions.DISK));
-            assertNull(store.get(Family.SYSTEM, key(7), ReadOptions.DISK));
+            assertNotNull(store.get(Family.SYSTEM, key(8), ReadMode.DISK));
+            assertNull(store.get(Family.SYSTEM, key(7), ReadMode.DISK));
         }
     }
 
@@ -270,8 +270,8 @@ class JournalTest {
             logger.detachAppender(warnings);
         }
         try (RocksRowStore store = open("boot")) {
-            assertNotNull(store.get(Family.SYSTEM, key(8), ReadOptions.DISK));
-            assertNotNull(store.get(Family.SYSTEM, key(9), ReadOptions.DISK));
+            assertNotNull(store.get(Family.SYSTEM, key(8), ReadMode.DISK));
+            assertNotNull(store.get(Family.SYSTEM, key(9), ReadMode.DISK));
         }
     }
 

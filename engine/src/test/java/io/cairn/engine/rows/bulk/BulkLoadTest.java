@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowLimits;
@@ -73,9 +73,9 @@ class BulkLoadTest {
         bulk.write(batch);
         bulk.finish();
         try (RocksRowStore opened = RocksRowStore.open(store(), OPTIONS)) {
-            assertArrayEquals(bytes("all"), opened.get(Family.SYSTEM, bytes("applied"), ReadOptions.DISK));
+            assertArrayEquals(bytes("all"), opened.get(Family.SYSTEM, bytes("applied"), ReadMode.DISK));
             assertArrayEquals(
-                    bytes("value of 59999"), opened.get(Family.META, fullKey(1, bytes("key59999")), ReadOptions.DISK));
+                    bytes("value of 59999"), opened.get(Family.META, fullKey(1, bytes("key59999")), ReadMode.DISK));
             assertEquals(rows, keys(opened, Family.META).size());
             assertEquals(rows, keys(opened, Family.ROWS).size());
         }
@@ -118,7 +118,7 @@ class BulkLoadTest {
             for (Map.Entry<byte[], byte[]> row : model.entrySet()) {
                 byte[] key = row.getKey();
                 assertArrayEquals(key, found.get(at++));
-                assertArrayEquals(row.getValue(), opened.get(Family.SCORES, key, ReadOptions.DISK));
+                assertArrayEquals(row.getValue(), opened.get(Family.SCORES, key, ReadMode.DISK));
             }
         }
     }
@@ -141,10 +141,10 @@ class BulkLoadTest {
             bulk.finish();
         }
         try (RocksRowStore opened = RocksRowStore.open(store(), OPTIONS)) {
-            assertArrayEquals(value, opened.get(Family.ROWS, bytes("b"), ReadOptions.DISK));
-            assertArrayEquals(filling, opened.get(Family.ROWS, bytes("c"), ReadOptions.DISK));
-            assertArrayEquals(new byte[0], opened.get(Family.ROWS, bytes("a"), ReadOptions.DISK));
-            assertArrayEquals(bytes("of a long key"), opened.get(Family.ROWS, key, ReadOptions.DISK));
+            assertArrayEquals(value, opened.get(Family.ROWS, bytes("b"), ReadMode.DISK));
+            assertArrayEquals(filling, opened.get(Family.ROWS, bytes("c"), ReadMode.DISK));
+            assertArrayEquals(new byte[0], opened.get(Family.ROWS, bytes("a"), ReadMode.DISK));
+            assertArrayEquals(bytes("of a long key"), opened.get(Family.ROWS, key, ReadMode.DISK));
         }
     }
 
@@ -188,7 +188,7 @@ class BulkLoadTest {
             opened.flush();
         }
         try (RocksRowStore opened = RocksRowStore.open(store(), OPTIONS)) {
-            assertArrayEquals(bytes("new"), opened.get(Family.META, fullKey(1, key), ReadOptions.DISK));
+            assertArrayEquals(bytes("new"), opened.get(Family.META, fullKey(1, key), ReadMode.DISK));
             assertEquals(2_000, keys(opened, Family.META).size());
         }
     }
@@ -264,7 +264,7 @@ class BulkLoadTest {
             for (int i = 0; i < count; i++) {
                 assertArrayEquals(
                         string(i, length, i < count / 5),
-                        opened.get(Family.META, fullKey(1, ascendingKey(i)), ReadOptions.DISK));
+                        opened.get(Family.META, fullKey(1, ascendingKey(i)), ReadMode.DISK));
             }
             opened.db().getLiveFilesMetaData().forEach(file -> assertEquals(6, file.level()));
             long stored = opened.stats().get("sst_bytes");
@@ -299,7 +299,7 @@ class BulkLoadTest {
 
     private static List<byte[]> keys(RocksRowStore store, Family family) {
         List<byte[]> keys = new ArrayList<>();
-        try (RowCursor cursor = store.cursor(family, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(family, new byte[0], null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 keys.add(cursor.key());
             }

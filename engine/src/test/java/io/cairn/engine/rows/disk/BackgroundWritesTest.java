@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -166,7 +166,7 @@ class BackgroundWritesTest {
         delete(1000, i -> i % 4 == 0);
         idle(11);
         assertTrue(storedBytes() < 8_000_000, storedBytes() + " bytes");
-        assertArrayEquals(value(1, 10_000), store.get(Family.ROWS, key(1), ReadOptions.DISK));
+        assertArrayEquals(value(1, 10_000), store.get(Family.ROWS, key(1), ReadMode.DISK));
 
         long compacted = compactedBytes();
         idle(1000);
@@ -288,7 +288,7 @@ class BackgroundWritesTest {
         idle(12);
         awaitCompactions();
         assertTrue(storedBytes() < 21 * BLOB_BYTES, storedBytes() + " bytes");
-        assertArrayEquals(value(1, BLOB_BYTES), store.get(Family.ROWS, key(1), ReadOptions.DISK));
+        assertArrayEquals(value(1, BLOB_BYTES), store.get(Family.ROWS, key(1), ReadMode.DISK));
 
         idle(1);
         long compacted = compactedBytes();
@@ -309,7 +309,7 @@ class BackgroundWritesTest {
         store.drop(List.of(new RowRange(Family.ROWS, key(1), key(40))));
         store.reclaim(Family.ROWS, key(1), key(40), 39 * BLOB_BYTES);
         assertTrue(storedBytes() < 2 * BLOB_BYTES, storedBytes() + " bytes");
-        assertArrayEquals(value(0, BLOB_BYTES), store.get(Family.ROWS, key(0), ReadOptions.DISK));
+        assertArrayEquals(value(0, BLOB_BYTES), store.get(Family.ROWS, key(0), ReadMode.DISK));
     }
 
     /** This is what runs on a nearly full disk. */

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.rocks.DirectReads;
@@ -110,7 +110,7 @@ class BlockCacheUsageTest {
 
     private double readsPerLookup(IntStream numbers) {
         long before = stat("block_cache_misses");
-        numbers.forEach(i -> assertArrayEquals(row(i), store.meta(RowHash.of(1, key(i)), 1, key(i), ReadOptions.DISK)));
+        numbers.forEach(i -> assertArrayEquals(row(i), store.meta(RowHash.of(1, key(i)), 1, key(i), ReadMode.DISK)));
         return (double) (stat("block_cache_misses") - before) / LOOKUPS;
     }
 

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -51,12 +51,12 @@ class CacheRefillTest {
         store.refillCaches(row -> VERSION);
         awaitRefill();
         for (int i = 0; i < count; i++) {
-            assertArrayEquals(value(i), meta(i, ReadOptions.DISK));
-            assertArrayEquals(value(i), store.get(Family.ROWS, element(i), ReadOptions.DISK));
+            assertArrayEquals(value(i), meta(i, ReadMode.DISK));
+            assertArrayEquals(value(i), store.get(Family.ROWS, element(i), ReadMode.DISK));
         }
         store.maintainKeyFilter();
-        assertNull(meta(count, ReadOptions.MEMORY));
-        assertNull(store.get(Family.ROWS, element(count), ReadOptions.MEMORY));
+        assertNull(meta(count, ReadMode.MEMORY));
+        assertNull(store.get(Family.ROWS, element(count), ReadMode.MEMORY));
         assertEquals(0, store.stats().get("element_cache_misses"));
         assertEquals(count, store.stats().get("row_cache_rows"));
     }
@@ -70,7 +70,7 @@ class CacheRefillTest {
         store.refillCaches(row -> VERSION);
         awaitRefill();
         for (int i = 0; i < count; i++) {
-            assertArrayEquals(longValue.apply(i), meta(i, ReadOptions.MEMORY));
+            assertArrayEquals(longValue.apply(i), meta(i, ReadMode.MEMORY));
         }
     }
 
@@ -86,7 +86,7 @@ class CacheRefillTest {
         });
         store.refillCaches(row -> -1);
         held.get(2, TimeUnit.MINUTES);
-        assertArrayEquals(value(1), meta(1, ReadOptions.DISK));
+        assertArrayEquals(value(1), meta(1, ReadMode.DISK));
 
         long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (store.stats().get("element_cache_rows") < count) {
@@ -99,7 +99,7 @@ class CacheRefillTest {
         resumed.complete(null);
         awaitRefill();
         assertEquals(count, store.stats().get("row_cache_rows"));
-        assertNull(store.get(Family.ROWS, element(count), ReadOptions.MEMORY));
+        assertNull(store.get(Family.ROWS, element(count), ReadMode.MEMORY));
         assertEquals(0, store.stats().get("element_cache_misses"));
     }
 
@@ -129,7 +129,7 @@ class CacheRefillTest {
                 .forEach(Threads::join);
     }
 
-    private byte[] meta(int number, ReadOptions mode) {
+    private byte[] meta(int number, ReadMode mode) {
         return store.meta(RowHash.of(1, key(number)), 1, key(number), mode);
     }
 

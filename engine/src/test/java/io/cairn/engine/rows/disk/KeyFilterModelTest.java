@@ -11,7 +11,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;
@@ -401,7 +401,7 @@ class KeyFilterModelTest {
         model.stream()
                 .filter(number -> number % 50 == 0)
                 .forEach(number ->
-                        assertNotNull(store.get(Family.META, MetaKey.of(namespace, key(number)), ReadOptions.DISK)));
+                        assertNotNull(store.get(Family.META, MetaKey.of(namespace, key(number)), ReadMode.DISK)));
     }
 
     private void assertEffective() {
@@ -410,7 +410,7 @@ class KeyFilterModelTest {
         Thread reader = Thread.currentThread();
         DiskReads.injectFaults(mode -> lookups.addAndGet(Thread.currentThread().equals(reader) ? 1 : 0));
         for (int i = 1; i <= 1000; i++) {
-            store.get(Family.META, MetaKey.of(namespace, key(-nextKey - i)), ReadOptions.DISK);
+            store.get(Family.META, MetaKey.of(namespace, key(-nextKey - i)), ReadMode.DISK);
         }
         DiskReads.injectFaults(null);
         assertTrue(lookups.get() < 50, lookups + " of 1000 absent keys were looked up");

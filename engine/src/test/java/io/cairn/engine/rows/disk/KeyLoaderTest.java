@@ -6,7 +6,7 @@ import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
@@ -48,7 +48,7 @@ class KeyLoaderTest {
                         if (random.nextBoolean()) {
                             model[at] = write(store, name, model[at], random);
                         } else {
-                            assertArrayEquals(model[at], store.meta(RowHash.of(0, name), 0, name, ReadOptions.DISK));
+                            assertArrayEquals(model[at], store.meta(RowHash.of(0, name), 0, name, ReadMode.DISK));
                         }
                         if (step % 300 == 299) {
                             store.flush();

@@ -12,7 +12,7 @@ import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MemoryPool;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -115,7 +115,7 @@ class LargerThanMemoryTest {
         int lookups = 20_000;
         for (int i = 0; i < lookups; i++) {
             byte[] absent = key(2 * random.nextInt(KEYS) + 1);
-            assertNull(store.meta(RowHash.of(1, absent), 1, absent, ReadOptions.DISK));
+            assertNull(store.meta(RowHash.of(1, absent), 1, absent, ReadMode.DISK));
         }
         // The last level alone has 1 % of false positives, and eight more filters of its kind would make that 9 %.
         long falsePositives = 9L * lookups - (stat("filter_useful") - before);
@@ -233,7 +233,7 @@ class LargerThanMemoryTest {
 
     private static long count(RowView view) {
         long rows = 0;
-        try (RowCursor cursor = view.cursor(Family.META, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.META, new byte[0], null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 rows++;
             }
@@ -242,7 +242,7 @@ class LargerThanMemoryTest {
     }
 
     private byte[] get(int number) {
-        return store.meta(RowHash.of(1, key(number)), 1, key(number), ReadOptions.DISK);
+        return store.meta(RowHash.of(1, key(number)), 1, key(number), ReadMode.DISK);
     }
 
     private long stat(String name) {

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -61,7 +61,7 @@ final class PrefetchedRangesTest {
         store.write(batch);
     }
 
-    private Map<Integer, Integer> scan(ReadOptions mode, Runnable afterSeek) {
+    private Map<Integer, Integer> scan(ReadMode mode, Runnable afterSeek) {
         Map<Integer, Integer> rows = new TreeMap<>();
         try (RowCursor cursor = store.cursor(Family.ROWS, key(0), key(ROWS), mode)) {
             cursor.seekToFirst();
@@ -77,14 +77,14 @@ final class PrefetchedRangesTest {
 
     /** This mode reads the cache without filling it. */
     private void assertCurrent() {
-        assertEquals(model, scan(ReadOptions.DISK_ONCE, () -> {}));
+        assertEquals(model, scan(ReadMode.DISK_ONCE, () -> {}));
     }
 
     @Test
     void cachesRangesOnlyForCommandsThatWould() {
-        scan(ReadOptions.PREFETCH.once(), () -> {});
+        scan(ReadMode.PREFETCH.once(), () -> {});
         assertEquals(0, store.stats().get("range_cache_ranges"));
-        scan(ReadOptions.PREFETCH, () -> {});
+        scan(ReadMode.PREFETCH, () -> {});
         long misses = store.stats().get("range_cache_misses");
         assertCurrent();
         assertEquals(misses, store.stats().get("range_cache_misses"));
@@ -93,7 +93,7 @@ final class PrefetchedRangesTest {
     @Test
     void cachesNothingThatACommitHasOvertaken() {
         store.flush();
-        scan(ReadOptions.PREFETCH, () -> {
+        scan(ReadMode.PREFETCH, () -> {
             write(new Random(1), ROWS);
             store.flush();
         });
@@ -108,7 +108,7 @@ final class PrefetchedRangesTest {
         FutureTask<?> filler = new FutureTask<>(
                 () -> {
                     while (!isDone.get()) {
-                        scan(ReadOptions.PREFETCH, () -> {});
+                        scan(ReadMode.PREFETCH, () -> {});
                     }
                 },
                 null);

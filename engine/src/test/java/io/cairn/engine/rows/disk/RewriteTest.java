@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.bulk.BulkLoad;
@@ -143,7 +143,7 @@ class RewriteTest {
 
     private void requireRows(int count, IntFunction<byte[]> values) {
         for (int i = 0; i < count; i += 7) {
-            assertArrayEquals(values.apply(i), store.get(Family.ROWS, key(i), ReadOptions.DISK));
+            assertArrayEquals(values.apply(i), store.get(Family.ROWS, key(i), ReadMode.DISK));
         }
     }
 

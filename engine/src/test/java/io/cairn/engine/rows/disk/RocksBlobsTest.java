@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
@@ -104,7 +104,7 @@ class RocksBlobsTest extends RowStoreContract {
         store.flush();
         assertEquals(0, store.stats().get("memtable_bytes") >> 20);
         assertTrue(fileBytes(directory.resolve("rows"), ".blob") >= LONG);
-        assertArrayEquals(noise(1), store.get(Family.ROWS, bytes("k"), ReadOptions.DISK));
+        assertArrayEquals(noise(1), store.get(Family.ROWS, bytes("k"), ReadMode.DISK));
     }
 
     @Test
@@ -118,7 +118,7 @@ class RocksBlobsTest extends RowStoreContract {
         assertThrows(CorruptStoreException.class, () -> open(directory.resolve("rows")));
         Files.move(runUnlocked, blob);
         store = open(directory.resolve("rows"));
-        assertArrayEquals(noise(1), store.get(Family.ROWS, bytes("k"), ReadOptions.DISK));
+        assertArrayEquals(noise(1), store.get(Family.ROWS, bytes("k"), ReadMode.DISK));
     }
 
     @Test
@@ -136,13 +136,13 @@ class RocksBlobsTest extends RowStoreContract {
             assertTrue(fileBytes(where, ".sst") < LONG);
             assertTrue(fileBytes(where, ".blob") >= 3 * LONG);
             for (int i = 0; i < 3; i++) {
-                assertArrayEquals(noise(i), loaded.get(Family.ROWS, bytes("k" + i), ReadOptions.DISK));
+                assertArrayEquals(noise(i), loaded.get(Family.ROWS, bytes("k" + i), ReadMode.DISK));
             }
             try (RowView view = loaded.checkpoint(directory.resolve("checkpoint"))) {
                 loaded.drop(List.of(new RowRange(Family.ROWS, bytes("k"), bytes("l"))));
                 loaded.reclaim(Family.ROWS, bytes("k"), bytes("l"), 3 * LONG);
-                assertNull(loaded.get(Family.ROWS, bytes("k1"), ReadOptions.DISK));
-                assertArrayEquals(noise(1), view.get(Family.ROWS, bytes("k1"), ReadOptions.DISK));
+                assertNull(loaded.get(Family.ROWS, bytes("k1"), ReadMode.DISK));
+                assertArrayEquals(noise(1), view.get(Family.ROWS, bytes("k1"), ReadMode.DISK));
             }
             assertEquals(0, blobs(where).size());
         }

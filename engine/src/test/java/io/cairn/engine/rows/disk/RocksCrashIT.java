@@ -3,7 +3,7 @@ package io.cairn.engine.rows.disk;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowModel;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -59,7 +59,7 @@ class RocksCrashIT {
             RocksOptions others =
                     options(seed, (WINDOW_BYTES / 2) << random.nextInt(3)); // which cut the journal elsewhere
             try (RocksRowStore opened = RocksRowStore.open(directory, others, "boot " + life / 2)) {
-                long last = number(opened.get(Family.EXPIRES, LAST, ReadOptions.DISK));
+                long last = number(opened.get(Family.EXPIRES, LAST, ReadMode.DISK));
                 assertTrue(last >= flushed, last + " of " + flushed + " that were flushed");
                 while (modelled < last) {
                     change(model, opened.newBatch(), seed, ++modelled);
@@ -122,7 +122,7 @@ class RocksCrashIT {
             RocksOptions options = options(seed, WINDOW_BYTES).withFlushThreads(Integer.parseInt(arguments[3]));
             try (RocksRowStore store = RocksRowStore.open(Path.of(arguments[0]), options, arguments[2]);
                     OutputStream out = new FileOutputStream(FileDescriptor.out)) {
-                long number = number(store.get(Family.EXPIRES, LAST, ReadOptions.DISK));
+                long number = number(store.get(Family.EXPIRES, LAST, ReadMode.DISK));
                 long told = number;
                 RowModel model = new RowModel(); // knows which rows are new
                 for (long before = 1; before <= number; before++) {

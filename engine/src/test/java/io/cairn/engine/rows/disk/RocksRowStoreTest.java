@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -71,7 +71,7 @@ class RocksRowStoreTest extends RowStoreContract {
                 store.flush();
             }
             int asked = random.nextInt(count);
-            assertEquals(rows[asked], text(store.get(Family.ROWS, row(7, asked), ReadOptions.DISK_ONCE)));
+            assertEquals(rows[asked], text(store.get(Family.ROWS, row(7, asked), ReadMode.DISK_ONCE)));
             int at = random.nextInt(count);
             String next = random.nextInt(3) == 0 ? null : "new " + random.nextInt(100);
             write(batch -> {
@@ -87,7 +87,7 @@ class RocksRowStoreTest extends RowStoreContract {
         }
         for (int i = 0; i < count; i++) {
             assertEquals(rows[i], meta(1, "k" + i));
-            assertEquals(rows[i], text(store.get(Family.ROWS, row(7, i), ReadOptions.DISK)));
+            assertEquals(rows[i], text(store.get(Family.ROWS, row(7, i), ReadMode.DISK)));
         }
         assertNull(meta(1, "unknown"));
     }
@@ -106,14 +106,14 @@ class RocksRowStoreTest extends RowStoreContract {
         long misses;
         do {
             misses = store.stats().get("element_cache_misses");
-            assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK_ONCE));
+            assertNull(store.get(Family.ROWS, row(7, 1), ReadMode.DISK_ONCE));
         } while (store.stats().get("element_cache_misses") > misses);
         for (int i = 0; i < 2_000; i++) {
-            assertEquals(i % 2 == 0 ? "element" : null, text(store.get(Family.ROWS, row(7, i), ReadOptions.MEMORY)));
+            assertEquals(i % 2 == 0 ? "element" : null, text(store.get(Family.ROWS, row(7, i), ReadMode.MEMORY)));
         }
         assertEquals(misses, store.stats().get("element_cache_misses"));
         assertEquals(1_000, store.stats().get("element_cache_rows"));
-        assertNull(store.meta(hash(1, "unknown"), 1, bytes("unknown"), ReadOptions.MEMORY));
+        assertNull(store.meta(hash(1, "unknown"), 1, bytes("unknown"), ReadMode.MEMORY));
     }
 
     /** Caches take none of these, and the heap may have no place for many of them. */
@@ -130,8 +130,8 @@ class RocksRowStoreTest extends RowStoreContract {
             Thread.onSpinWait();
         }
         assertEquals(row, meta(1, "k"));
-        assertEquals(row, text(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK)));
-        assertEquals("short", text(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK)));
+        assertEquals(row, text(store.get(Family.ROWS, row(7, 1), ReadMode.DISK)));
+        assertEquals("short", text(store.get(Family.ROWS, row(7, 2), ReadMode.DISK)));
     }
 
     @Test
@@ -142,10 +142,10 @@ class RocksRowStoreTest extends RowStoreContract {
         assertEquals("1", text(store.persisted(Family.SYSTEM, bytes("applied"))));
         write(batch -> batch.put(Family.SYSTEM, bytes("applied"), bytes("2")));
         assertEquals("1", text(store.persisted(Family.SYSTEM, bytes("applied"))));
-        assertEquals("2", text(store.get(Family.SYSTEM, bytes("applied"), ReadOptions.DISK)));
+        assertEquals("2", text(store.get(Family.SYSTEM, bytes("applied"), ReadMode.DISK)));
         store.close();
         store = open(directory.resolve("rows"));
-        assertEquals("1", text(store.get(Family.SYSTEM, bytes("applied"), ReadOptions.DISK)));
+        assertEquals("1", text(store.get(Family.SYSTEM, bytes("applied"), ReadMode.DISK)));
     }
 
     /** What waits for merges when the server ends would wait for as long as they last; the rows still have to be flushed then. */
@@ -163,9 +163,9 @@ class RocksRowStoreTest extends RowStoreContract {
         assertEquals(merged, store.stats().get("compaction_written_bytes"));
         write(batch -> batch.put(Family.ROWS, row(7, 3), bytes("last")));
         store = reopened(store);
-        assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK));
-        assertEquals("left", text(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK)));
-        assertEquals("last", text(store.get(Family.ROWS, row(7, 3), ReadOptions.DISK)));
+        assertNull(store.get(Family.ROWS, row(7, 1), ReadMode.DISK));
+        assertEquals("left", text(store.get(Family.ROWS, row(7, 2), ReadMode.DISK)));
+        assertEquals("last", text(store.get(Family.ROWS, row(7, 3), ReadMode.DISK)));
     }
 
     /** The files that go may be those with the first deletion, and a crash may come before the others are merged. */
@@ -177,8 +177,8 @@ class RocksRowStoreTest extends RowStoreContract {
         ((DiskStore) store).reclaim(Family.ROWS, row(7), row(8), 1L << 30);
         store.close();
         store = open(directory.resolve("rows"));
-        assertNull(store.get(Family.ROWS, row(7, 1), ReadOptions.DISK));
-        assertEquals("in the same file", text(store.get(Family.ROWS, row(8, 1), ReadOptions.DISK)));
+        assertNull(store.get(Family.ROWS, row(7, 1), ReadMode.DISK));
+        assertEquals("in the same file", text(store.get(Family.ROWS, row(8, 1), ReadMode.DISK)));
     }
 
     @Test
@@ -191,7 +191,7 @@ class RocksRowStoreTest extends RowStoreContract {
         });
         List<byte[]> keys = new ArrayList<>();
         for (Family family : List.of(Family.ROWS, Family.SCORES)) {
-            try (RowCursor cursor = store.cursor(family, row(7), row(8), ReadOptions.DISK)) {
+            try (RowCursor cursor = store.cursor(family, row(7), row(8), ReadMode.DISK)) {
                 for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                     keys.add(cursor.key());
                 }
@@ -217,27 +217,27 @@ class RocksRowStoreTest extends RowStoreContract {
             batch.putMeta(hash(1, "k"), 1, bytes("k"), bytes("row"));
             batch.put(Family.SCORES, row(7, 1), new byte[0]);
         });
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
-        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadOptions.MEMORY));
-        assertNull(store.get(Family.ROWS, row(8, 1), ReadOptions.MEMORY));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY)));
+        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadMode.MEMORY));
+        assertNull(store.get(Family.ROWS, row(8, 1), ReadMode.MEMORY));
         store = reopened(store);
 
-        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, key, ReadOptions.MEMORY));
-        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, member, ReadOptions.MEMORY));
-        assertThrows(WouldBlockException.class, () -> store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY));
-        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadOptions.MEMORY)) {
+        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, key, ReadMode.MEMORY));
+        assertThrows(WouldBlockException.class, () -> store.get(Family.ROWS, member, ReadMode.MEMORY));
+        assertThrows(WouldBlockException.class, () -> store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY));
+        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadMode.MEMORY)) {
             assertThrows(WouldBlockException.class, cursor::seekToFirst);
             assertFalse(cursor.valid());
             assertThrows(WouldBlockException.class, () -> cursor.seekForPrev(row(7, 5)));
         }
 
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.DISK)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.DISK)));
         assertEquals("row", meta(1, "k"));
         assertEquals(1, count(store, Family.SCORES));
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
-        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadOptions.MEMORY));
-        assertEquals("row", text(store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY)));
-        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadOptions.MEMORY)) {
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY)));
+        assertArrayEquals(new byte[0], store.get(Family.ROWS, member, ReadMode.MEMORY));
+        assertEquals("row", text(store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY)));
+        try (RowCursor cursor = store.cursor(Family.SCORES, row(7), row(8), ReadMode.MEMORY)) {
             cursor.seekToFirst();
             assertArrayEquals(row(7, 1), cursor.key());
             cursor.next();
@@ -250,14 +250,14 @@ class RocksRowStoreTest extends RowStoreContract {
         byte[] key = row(7, 1);
         write(batch -> batch.put(Family.ROWS, key, bytes("value")));
         store = reopened(store);
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.DISK_ONCE)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.DISK_ONCE)));
         assertEquals(0, store.stats().get("element_cache_rows"));
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY_ONCE)));
-        assertEquals("value", text(store.get(Family.ROWS, key, ReadOptions.MEMORY)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY_ONCE)));
+        assertEquals("value", text(store.get(Family.ROWS, key, ReadMode.MEMORY)));
         assertEquals(1, store.stats().get("element_cache_rows"));
         write(batch -> batch.delete(Family.ROWS, key));
-        assertNull(store.get(Family.ROWS, key, ReadOptions.MEMORY_ONCE));
-        assertNull(store.get(Family.ROWS, row(7, 2), ReadOptions.DISK_ONCE));
+        assertNull(store.get(Family.ROWS, key, ReadMode.MEMORY_ONCE));
+        assertNull(store.get(Family.ROWS, row(7, 2), ReadMode.DISK_ONCE));
         assertEquals(1, store.stats().get("element_cache_rows"));
     }
 
@@ -270,15 +270,15 @@ class RocksRowStoreTest extends RowStoreContract {
             batch.put(Family.ROWS, longKey, longValue);
             batch.put(Family.ROWS, bytes("short"), longValue);
         });
-        assertArrayEquals(longValue, store.get(Family.ROWS, longKey, ReadOptions.MEMORY));
-        assertArrayEquals(longValue, store.get(Family.ROWS, bytes("short"), ReadOptions.MEMORY));
+        assertArrayEquals(longValue, store.get(Family.ROWS, longKey, ReadMode.MEMORY));
+        assertArrayEquals(longValue, store.get(Family.ROWS, bytes("short"), ReadMode.MEMORY));
     }
 
     @Test
     void showsAppliedRowsAsOfACursorsCreation() {
         write(batch -> batch.put(Family.ROWS, bytes("a"), bytes("1")));
         store.flush();
-        try (RowCursor cursor = store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = store.cursor(Family.ROWS, new byte[0], null, ReadMode.DISK)) {
             write(batch -> {
                 batch.put(Family.ROWS, bytes("a"), bytes("2"));
                 batch.put(Family.ROWS, bytes("b"), bytes("2"));
@@ -310,7 +310,7 @@ class RocksRowStoreTest extends RowStoreContract {
             reader.start();
         }
         store.flush();
-        RowCursor left = store.cursor(Family.META, new byte[0], null, ReadOptions.DISK);
+        RowCursor left = store.cursor(Family.META, new byte[0], null, ReadMode.DISK);
         left.seekToFirst();
         warm.await();
         store.close();
@@ -330,9 +330,9 @@ class RocksRowStoreTest extends RowStoreContract {
                 String key = "k" + random.nextInt(2000);
                 switch (which) {
                     case 0 -> assertTrue(meta(1, key) != null);
-                    case 1 -> assertTrue(store.get(Family.META, fullKey(1, key), ReadOptions.MEMORY) != null);
+                    case 1 -> assertTrue(store.get(Family.META, fullKey(1, key), ReadMode.MEMORY) != null);
                     default -> {
-                        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, key), null, ReadOptions.DISK)) {
+                        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, key), null, ReadMode.DISK)) {
                             cursor.seekToFirst();
                             cursor.next();
                         }
@@ -387,7 +387,7 @@ class RocksRowStoreTest extends RowStoreContract {
         RocksOptions tuned = withWords(small, "level0_file_num_compaction_trigger=8; ttl=60", "max_subcompactions=2");
         try (RocksRowStore opened = RocksRowStore.open(directory.resolve("tuned"), tuned)) {
             assertTrue(Files.isDirectory(directory.resolve("tuned")));
-            assertNull(opened.get(Family.META, fullKey(1, "k"), ReadOptions.DISK));
+            assertNull(opened.get(Family.META, fullKey(1, "k"), ReadMode.DISK));
         }
         RocksOptions wrong = withWords(small, "no_such_option=1", "");
         assertThrows(IllegalArgumentException.class, () -> RocksRowStore.open(directory.resolve("wrong"), wrong));

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
@@ -59,7 +59,7 @@ final class ScoreBlockLoaderTest {
 
     private int rowsInMemory() {
         int count = 0;
-        try (RowCursor rows = store.cursor(Family.SCORES, new byte[0], null, ReadOptions.MEMORY)) {
+        try (RowCursor rows = store.cursor(Family.SCORES, new byte[0], null, ReadMode.MEMORY)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 count++;
             }

@@ -21,7 +21,7 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -120,7 +120,7 @@ final class SplitRowsTest {
 
     private static Map<String, byte[]> rows(RowView view, Family family) {
         Map<String, byte[]> rows = new TreeMap<>();
-        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(family, new byte[0], null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 rows.put(Workbench.text(MetaKey.name(cursor.key())), cursor.value());
             }
@@ -172,7 +172,7 @@ final class SplitRowsTest {
             assertEquals(model.keySet(), scanned.keySet());
             model.forEach((name, row) -> {
                 assertArrayEquals(row, scanned.get(name), name);
-                assertArrayEquals(row, checkpoint.get(Family.META, MetaKey.of(0, bytes(name)), ReadOptions.DISK));
+                assertArrayEquals(row, checkpoint.get(Family.META, MetaKey.of(0, bytes(name)), ReadMode.DISK));
             });
         }
     }
@@ -315,8 +315,8 @@ final class SplitRowsTest {
         set(KEY, string(1000, 1, LATER));
         reopen();
         int hash = KeyHash.of(0, KEY);
-        bench.store.head(hash, 0, KEY, ReadOptions.DISK);
-        bench.store.meta(hash, 0, KEY, ReadOptions.DISK);
+        bench.store.head(hash, 0, KEY, ReadMode.DISK);
+        bench.store.meta(hash, 0, KEY, ReadMode.DISK);
         assertArrayEquals(string(1000, 1, LATER), bench.store.peekPrefix(hash, 0, KEY, Integer.MAX_VALUE));
     }
 
@@ -349,7 +349,7 @@ final class SplitRowsTest {
         set(KEY, string(1000, 1, LATER));
         bench.commit();
         assertTrue(SplitRow.isHead(cached(KEY)));
-        assertDoesNotThrow(() -> bench.store.meta(KeyHash.of(0, KEY), 0, KEY, ReadOptions.MEMORY));
+        assertDoesNotThrow(() -> bench.store.meta(KeyHash.of(0, KEY), 0, KEY, ReadMode.MEMORY));
         assertArrayEquals(string(1000, 1, LATER), cached(KEY));
     }
 
@@ -381,7 +381,7 @@ final class SplitRowsTest {
                 }
             });
             try {
-                byte[] read = bench.store.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK);
+                byte[] read = bench.store.meta(KeyHash.of(0, key), 0, key, ReadMode.DISK);
                 assertTrue(rows.stream().anyMatch(row -> Arrays.equals(row, read)), steps.toString());
             } finally {
                 DiskReads.injectFaults(null);
@@ -423,12 +423,12 @@ final class SplitRowsTest {
         set(KEY, string(1000, 1, LATER));
         reopen(0);
         int hash = KeyHash.of(0, KEY);
-        bench.store.head(hash, 0, KEY, ReadOptions.DISK);
-        assertThrows(WouldBlockException.class, () -> bench.store.meta(hash, 0, KEY, ReadOptions.MEMORY));
-        assertTrue(SplitRow.isHead(Objects.requireNonNull(bench.store.head(hash, 0, KEY, ReadOptions.MEMORY))));
+        bench.store.head(hash, 0, KEY, ReadMode.DISK);
+        assertThrows(WouldBlockException.class, () -> bench.store.meta(hash, 0, KEY, ReadMode.MEMORY));
+        assertTrue(SplitRow.isHead(Objects.requireNonNull(bench.store.head(hash, 0, KEY, ReadMode.MEMORY))));
 
-        byte[] row = bench.store.meta(hash, 0, KEY, ReadOptions.PREFETCH);
-        assertArrayEquals(row, bench.store.meta(hash, 0, KEY, ReadOptions.MEMORY));
+        byte[] row = bench.store.meta(hash, 0, KEY, ReadMode.PREFETCH);
+        assertArrayEquals(row, bench.store.meta(hash, 0, KEY, ReadMode.MEMORY));
     }
 
     @Test
@@ -486,7 +486,7 @@ final class SplitRowsTest {
     }
 
     private int layoutFormat() {
-        return Objects.requireNonNull(bench.store.get(Family.SYSTEM, bytes("layout"), ReadOptions.DISK))[0];
+        return Objects.requireNonNull(bench.store.get(Family.SYSTEM, bytes("layout"), ReadMode.DISK))[0];
     }
 
     /**
@@ -550,8 +550,8 @@ final class SplitRowsTest {
             int number = random.nextInt(committed.length());
             long atLeast = committed.get(number);
             byte[] key = bytes("key" + number);
-            store.head(KeyHash.of(0, key), 0, key, ReadOptions.DISK);
-            byte[] row = store.meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK);
+            store.head(KeyHash.of(0, key), 0, key, ReadMode.DISK);
+            byte[] row = store.meta(KeyHash.of(0, key), 0, key, ReadMode.DISK);
             long time = row == null ? 0 : MetaRow.expireAtMillis(row) - LATER;
             assertTrue(time >= atLeast, "an outdated row");
             if (row != null) {

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowFiles;
@@ -90,8 +90,8 @@ final class WholeCollectionsModelTest {
                 for (Family family : FAMILIES) {
                     byte[] from = start(each.version);
                     byte[] to = start(each.version + 1);
-                    assertRows(each.rows, CollectionPart.ELEMENTS, snapshot.cursor(family, from, to, ReadOptions.DISK));
-                    assertRows(each.rows, CollectionPart.ELEMENTS, repair.cursor(family, from, to, ReadOptions.DISK));
+                    assertRows(each.rows, CollectionPart.ELEMENTS, snapshot.cursor(family, from, to, ReadMode.DISK));
+                    assertRows(each.rows, CollectionPart.ELEMENTS, repair.cursor(family, from, to, ReadMode.DISK));
                 }
             }
         }
@@ -169,10 +169,10 @@ final class WholeCollectionsModelTest {
         assertRows(
                 collection.rows.subMap(from, to),
                 part,
-                store.wholeCursor(part, from, to, collection.rows.size(), ReadOptions.DISK));
+                store.wholeCursor(part, from, to, collection.rows.size(), ReadMode.DISK));
         byte[] value = collection.rows.get(key);
-        assertEquals(value == null ? -1 : value.length, store.valueBytes(Family.ROWS, key, ReadOptions.DISK));
-        assertArrayEquals(value, store.get(Family.ROWS, key, ReadOptions.DISK_ONCE));
+        assertEquals(value == null ? -1 : value.length, store.valueBytes(Family.ROWS, key, ReadMode.DISK));
+        assertArrayEquals(value, store.get(Family.ROWS, key, ReadMode.DISK_ONCE));
     }
 
     private static void assertRows(Map<byte[], byte[]> expected, CollectionPart part, RowCursor rows) {
@@ -191,14 +191,14 @@ final class WholeCollectionsModelTest {
 
     private void readWithoutLock(long version, Random random) {
         open(part(random), version).close();
-        byte[] value = store.get(Family.ROWS, key(version, random.nextInt(NAMES)), ReadOptions.DISK_ONCE);
+        byte[] value = store.get(Family.ROWS, key(version, random.nextInt(NAMES)), ReadMode.DISK_ONCE);
         if (value != null) {
             assertArrayEquals(value(value.length), value);
         }
     }
 
     private RowCursor open(CollectionPart part, long version) {
-        return store.wholeCursor(part, start(version), start(version + 1), NAMES, ReadOptions.PREFETCH);
+        return store.wholeCursor(part, start(version), start(version + 1), NAMES, ReadMode.PREFETCH);
     }
 
     private static CollectionPart part(Random random) {

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.management.ThreadMXBean;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
@@ -86,8 +86,8 @@ class MemoryRowStoreTest extends RowStoreContract {
             batch.putMeta(hash(1, "a"), 1, bytes("a"), written);
             batch.putMeta(hash(1, "b"), 1, bytes("b"), written); // as COPY does
         });
-        byte[] read = store.meta(hash(1, "a"), 1, bytes("a"), ReadOptions.MEMORY);
-        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, ""), null, ReadOptions.MEMORY)) {
+        byte[] read = store.meta(hash(1, "a"), 1, bytes("a"), ReadMode.MEMORY);
+        try (RowCursor cursor = store.cursor(Family.META, fullKey(1, ""), null, ReadMode.MEMORY)) {
             cursor.seekToFirst();
             put(1, "a", "new");
             assertEquals("old", text(cursor.value()));
@@ -103,8 +103,8 @@ class MemoryRowStoreTest extends RowStoreContract {
     void reportsWhichRowsAreCopies() {
         for (int length : new int[] {0, 1, RowNode.MAX_BUFFERED_BYTES, RowNode.MAX_BUFFERED_BYTES + 1}) {
             put(1, "k", "x".repeat(length));
-            byte[] row = Objects.requireNonNull(store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY));
-            assertEquals(row != store.meta(hash(1, "k"), 1, bytes("k"), ReadOptions.MEMORY), store.isCopy(row));
+            byte[] row = Objects.requireNonNull(store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY));
+            assertEquals(row != store.meta(hash(1, "k"), 1, bytes("k"), ReadMode.MEMORY), store.isCopy(row));
         }
     }
 
@@ -140,7 +140,7 @@ class MemoryRowStoreTest extends RowStoreContract {
         int[] counts = new int[rows];
         for (int drawn = 0; drawn < 100 * rows; ) {
             List<RowCursor.Pick> picks =
-                    store.random(Family.ROWS, row(4, 0), row(5, 0), rows, 64, ReadOptions.MEMORY, random);
+                    store.random(Family.ROWS, row(4, 0), row(5, 0), rows, 64, ReadMode.MEMORY, random);
             assertFalse(picks.isEmpty());
             picks.forEach(pick -> counts[Integer.parseInt(new String(pick.value(), StandardCharsets.UTF_8))]++);
             drawn += picks.size();

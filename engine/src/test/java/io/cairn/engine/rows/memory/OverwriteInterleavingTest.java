@@ -3,7 +3,7 @@ package io.cairn.engine.rows.memory;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
@@ -76,8 +76,8 @@ class OverwriteInterleavingTest {
 
         @Operation
         public void read() {
-            assertArrayEquals(row(3), checkpoint.get(Family.ROWS, KEY, ReadOptions.MEMORY));
-            try (RowCursor cursor = checkpoint.cursor(Family.ROWS, KEY, null, ReadOptions.MEMORY)) {
+            assertArrayEquals(row(3), checkpoint.get(Family.ROWS, KEY, ReadMode.MEMORY));
+            try (RowCursor cursor = checkpoint.cursor(Family.ROWS, KEY, null, ReadMode.MEMORY)) {
                 cursor.seekToFirst();
                 assertArrayEquals(row(3), cursor.value());
             }

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -118,7 +118,7 @@ class CompactionPacerTest {
         pacer.update(0);
         assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
         for (int i = 0; i < 1000; i++) {
-            database.get(Family.ROWS, new byte[1], ReadOptions.DISK);
+            database.get(Family.ROWS, new byte[1], ReadMode.DISK);
         }
         pacer.update(0);
         assertEquals(CompactionPacer.YIELDING_BYTES_PER_SECOND, compactionRate());

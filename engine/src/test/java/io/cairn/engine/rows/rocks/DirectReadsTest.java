@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.budget.OpenFiles;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import java.io.IOException;
@@ -81,7 +81,7 @@ class DirectReadsTest {
             assertTrue(
                     store.stats().get("compaction_read_bytes") > 0,
                     store.stats().toString());
-            assertArrayEquals(new byte[] {1}, store.get(Family.ROWS, key, ReadOptions.DISK));
+            assertArrayEquals(new byte[] {1}, store.get(Family.ROWS, key, ReadMode.DISK));
         }
         try (Stream<Path> files = Files.list(directory)) {
             String recorded =
@@ -110,7 +110,7 @@ class DirectReadsTest {
         }
         RocksOptions direct = small.withDirectReads(DirectReads.YES);
         try (RocksRowStore store = RocksRowStore.open(directory, direct)) {
-            assertEquals("row", new String(store.get(Family.ROWS, key, ReadOptions.DISK), StandardCharsets.UTF_8));
+            assertEquals("row", new String(store.get(Family.ROWS, key, ReadMode.DISK), StandardCharsets.UTF_8));
         }
     }
 }

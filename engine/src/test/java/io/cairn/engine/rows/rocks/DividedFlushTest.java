@@ -9,7 +9,7 @@ import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowModel;
 import io.cairn.engine.rows.RowStoreContract;
@@ -88,11 +88,11 @@ class DividedFlushTest {
     }
 
     private static void assertGeneration(int generation, RowView view) {
-        assertArrayEquals(row(generation), view.get(Family.SYSTEM, STATE, ReadOptions.DISK_ONCE));
+        assertArrayEquals(row(generation), view.get(Family.SYSTEM, STATE, ReadMode.DISK_ONCE));
         for (Family family : LARGE) {
             for (int i = 0; i < ROWS; i++) {
                 assertArrayEquals(
-                        i == generation ? null : row(generation), view.get(family, key(i), ReadOptions.DISK_ONCE));
+                        i == generation ? null : row(generation), view.get(family, key(i), ReadMode.DISK_ONCE));
             }
             assertEquals(ROWS - 1, RowStoreContract.count(view, family));
         }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.fail;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -195,7 +195,7 @@ class FileMergeCursorTest {
 
     private static int count(RowView view, int first, boolean forward) {
         int count = 0;
-        try (RowCursor cursor = view.cursor(Family.SCORES, key(first), key(first + 100), ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.SCORES, key(first), key(first + 100), ReadMode.DISK)) {
             if (forward) {
                 cursor.seekToFirst();
             } else {

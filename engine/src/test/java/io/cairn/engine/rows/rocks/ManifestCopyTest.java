@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -64,7 +64,7 @@ class ManifestCopyTest {
 
     private static void assertComplete(RowView view) {
         for (int i = 0; i < FLUSHES; i++) {
-            assertNotNull(view.get(Family.ROWS, key(i), ReadOptions.DISK));
+            assertNotNull(view.get(Family.ROWS, key(i), ReadMode.DISK));
         }
     }
 

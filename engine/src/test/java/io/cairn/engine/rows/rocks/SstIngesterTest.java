@@ -10,7 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStoreContract;
 import io.cairn.engine.rows.RowView;
@@ -95,13 +95,12 @@ class SstIngesterTest {
     }
 
     private static void requireWindow(int memtable, RowView view) {
-        assertArrayEquals(row(memtable), view.get(Family.SYSTEM, STATE, ReadOptions.DISK_ONCE));
-        assertArrayEquals(row(memtable), view.get(Family.EXPIRES, STATE, ReadOptions.DISK_ONCE));
+        assertArrayEquals(row(memtable), view.get(Family.SYSTEM, STATE, ReadMode.DISK_ONCE));
+        assertArrayEquals(row(memtable), view.get(Family.EXPIRES, STATE, ReadMode.DISK_ONCE));
         assertEquals(1, RowStoreContract.count(view, Family.SYSTEM));
         for (Family family : LARGE) {
             for (int i = 0; i < ROWS; i++) {
-                assertArrayEquals(
-                        i == memtable ? null : row(memtable), view.get(family, key(i), ReadOptions.DISK_ONCE));
+                assertArrayEquals(i == memtable ? null : row(memtable), view.get(family, key(i), ReadMode.DISK_ONCE));
             }
             assertEquals(ROWS - 1, RowStoreContract.count(view, family));
         }
@@ -178,8 +177,8 @@ class SstIngesterTest {
         corruptLargeFiles();
         try (SalvagedStore salvaged = SalvagedStore.open(rows)) {
             for (Family family : LARGE) {
-                assertArrayEquals(row(2), salvaged.get(family, key(0), ReadOptions.DISK));
-                assertNull(salvaged.get(family, key(2), ReadOptions.DISK));
+                assertArrayEquals(row(2), salvaged.get(family, key(0), ReadMode.DISK));
+                assertNull(salvaged.get(family, key(2), ReadMode.DISK));
             }
         }
     }
@@ -209,7 +208,7 @@ class SstIngesterTest {
         try {
             for (int i = 0; i < 10; i++) {
                 try (RowView frozen = store.checkpoint(directory.resolve("checkpoint"))) {
-                    requireWindow(frozen.get(Family.SYSTEM, STATE, ReadOptions.DISK)[0], frozen);
+                    requireWindow(frozen.get(Family.SYSTEM, STATE, ReadMode.DISK)[0], frozen);
                 }
             }
         } finally {

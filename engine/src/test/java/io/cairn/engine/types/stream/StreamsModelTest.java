@@ -11,7 +11,7 @@ import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.CollectionModelTest;
@@ -493,7 +493,7 @@ public class StreamsModelTest extends CollectionModelTest<StreamsModelTest.Model
             stream.store(0, key);
             bench.commit();
             assertNotNull(bench.row(key));
-            assertNull(bench.store.get(Family.ROWS, StreamRows.entryKey(1, new StreamId(1, 1)), ReadOptions.DISK));
+            assertNull(bench.store.get(Family.ROWS, StreamRows.entryKey(1, new StreamId(1, 1)), ReadMode.DISK));
         }
     }
 }

@@ -13,7 +13,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -314,10 +314,10 @@ public class StringsModelTest {
             bench.commit();
             byte[] after = bench.row(key);
             assertArrayEquals(before, after, "a change inside leaves the meta row alone");
-            assertNull(store.get(Family.SYSTEM, trash(version), ReadOptions.DISK));
+            assertNull(store.get(Family.SYSTEM, trash(version), ReadMode.DISK));
             Strings.set(bench.batch, 0, key, bytes("small"), MetaRow.NO_EXPIRY);
             bench.commit();
-            assertNotNull(store.get(Family.SYSTEM, trash(version), ReadOptions.DISK), "the chunks are garbage now");
+            assertNotNull(store.get(Family.SYSTEM, trash(version), ReadMode.DISK), "the chunks are garbage now");
         }
     }
 
@@ -331,10 +331,7 @@ public class StringsModelTest {
     private static int chunks(RowStore store, long version) {
         int chunks = 0;
         try (RowCursor cursor = store.cursor(
-                Family.ROWS,
-                SystemRows.versionStart(version),
-                SystemRows.versionStart(version + 1),
-                ReadOptions.DISK)) {
+                Family.ROWS, SystemRows.versionStart(version), SystemRows.versionStart(version + 1), ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 chunks++;
             }

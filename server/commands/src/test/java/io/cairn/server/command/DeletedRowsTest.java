@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -162,7 +162,7 @@ class DeletedRowsTest {
         long before = 0;
         for (int round = 0; round <= ROUNDS; round++) {
             before = round == 1 ? skipped() : before;
-            try (RowCursor cursor = store.cursor(Family.EXPIRES, new byte[0], null, ReadOptions.DISK)) {
+            try (RowCursor cursor = store.cursor(Family.EXPIRES, new byte[0], null, ReadMode.DISK)) {
                 cursor.seekToFirst();
                 assertTrue(cursor.valid());
             }

@@ -10,7 +10,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.disk.RocksRowStore;
@@ -208,7 +208,7 @@ class WholeCollectionsTest extends CommandScript {
         Strings.set(batch, 0, key, Latin1.bytes("x".repeat(100 * Strings.CHUNK_BYTES)), MetaRow.NO_EXPIRY);
         batch.set(0, key, null);
         node.commit();
-        try (RowCursor rows = store.cursor(Family.ROWS, new byte[0], null, ReadOptions.DISK)) {
+        try (RowCursor rows = store.cursor(Family.ROWS, new byte[0], null, ReadMode.DISK)) {
             rows.seekToFirst();
             assertFalse(rows.valid());
         }

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.engine.types.DataTypes;
@@ -98,7 +98,7 @@ final class ReplayableTest {
                 digests.put(namespace + " " + Answers.text(key), digest.toString());
             }
         };
-        try (RowCursor keys = store.cursor(Family.META, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+        try (RowCursor keys = store.cursor(Family.META, SystemRows.EMPTY, null, ReadMode.DISK)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 int namespace = ByteBuffer.wrap(keys.key()).getInt();
                 byte[] key = Arrays.copyOfRange(keys.key(), Integer.BYTES, keys.key().length);

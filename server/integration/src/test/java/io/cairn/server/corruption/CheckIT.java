@@ -13,7 +13,7 @@ import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowStore;
@@ -253,7 +253,7 @@ class CheckIT {
 
         byte[] meta(String key) {
             byte[] metaKey = MetaKey.of(namespace(key), key.getBytes(StandardCharsets.UTF_8));
-            return Objects.requireNonNull(store.get(Family.META, metaKey, ReadOptions.DISK))
+            return Objects.requireNonNull(store.get(Family.META, metaKey, ReadMode.DISK))
                     .clone();
         }
 
@@ -271,7 +271,7 @@ class CheckIT {
             ByteBuffer start = ByteBuffer.allocate(Long.BYTES + from.length).putLong(version(key));
             IntStream.of(from).forEach(b -> start.put((byte) b));
             try (RowCursor cursor =
-                    store.cursor(family, start.array(), SystemRows.versionStart(version(key) + 1), ReadOptions.DISK)) {
+                    store.cursor(family, start.array(), SystemRows.versionStart(version(key) + 1), ReadMode.DISK)) {
                 cursor.seekToFirst();
                 return cursor.key();
             }
@@ -282,7 +282,7 @@ class CheckIT {
         }
 
         void flipValue(Family family, byte[] rowKey, int at) {
-            byte[] value = Objects.requireNonNull(store.get(family, rowKey, ReadOptions.DISK))
+            byte[] value = Objects.requireNonNull(store.get(family, rowKey, ReadMode.DISK))
                     .clone();
             value[at] ^= 1;
             batch.put(family, rowKey, value);

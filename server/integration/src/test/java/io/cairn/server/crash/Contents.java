@@ -9,7 +9,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.JoinedCursor;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.types.DataTypes;
@@ -83,7 +83,7 @@ final class Contents {
                 long due = MetaRow.expireAtMillis(row);
                 if (due != MetaRow.NO_EXPIRY) {
                     withExpiry++;
-                    if (view.get(Family.EXPIRES, SystemRows.expiry(due, namespace, key), ReadOptions.DISK) == null) {
+                    if (view.get(Family.EXPIRES, SystemRows.expiry(due, namespace, key), ReadMode.DISK) == null) {
                         faults.add("not in the expiry index: db " + db + " " + text(key));
                     }
                 }
@@ -104,12 +104,12 @@ final class Contents {
 
     private RowCursor namespaceRows(int namespace) {
         return JoinedCursor.over(
-                view, SystemRows.namespaceStart(namespace), SystemRows.namespaceStart(namespace + 1), ReadOptions.DISK);
+                view, SystemRows.namespaceStart(namespace), SystemRows.namespaceStart(namespace + 1), ReadMode.DISK);
     }
 
     private void checkExpiryIndex(long expected) {
         long found = 0;
-        try (RowCursor cursor = view.cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+        try (RowCursor cursor = view.cursor(Family.EXPIRES, SystemRows.EMPTY, null, ReadMode.DISK)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 byte[] entry = cursor.key();
                 byte[] key = Arrays.copyOfRange(entry, 12, entry.length);
@@ -123,7 +123,7 @@ final class Contents {
 
     /** Rows of a version that no key has must at least be marked as garbage. */
     private void checkRows() {
-        try (RowCursor marks = view.cursor(Family.SYSTEM, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+        try (RowCursor marks = view.cursor(Family.SYSTEM, SystemRows.EMPTY, null, ReadMode.DISK)) {
             for (marks.seekToFirst(); marks.valid(); marks.next()) {
                 ByteBuffer mark = ByteBuffer.wrap(marks.key());
                 byte kind = mark.get();
@@ -136,7 +136,7 @@ final class Contents {
         }
         for (Family family : new Family[] {Family.ROWS, Family.SCORES}) {
             Set<Long> orphans = new HashSet<>();
-            try (RowCursor rows = view.cursor(family, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+            try (RowCursor rows = view.cursor(family, SystemRows.EMPTY, null, ReadMode.DISK)) {
                 for (rows.seekToFirst(); rows.valid(); rows.next()) {
                     long version = ByteBuffer.wrap(rows.key()).getLong();
                     if (!versions.contains(version)) {

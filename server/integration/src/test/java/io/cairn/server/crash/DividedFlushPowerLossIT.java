@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.Spill;
@@ -88,7 +88,7 @@ class DividedFlushPowerLossIT {
         Map<Integer, Integer> rows = new TreeMap<>();
         try (RocksRowStore store = RocksRowStore.open(directory, OPTIONS, "another boot")) {
             for (Family family : FAMILIES) {
-                try (RowCursor cursor = store.cursor(family, new byte[0], null, ReadOptions.DISK_ONCE)) {
+                try (RowCursor cursor = store.cursor(family, new byte[0], null, ReadMode.DISK_ONCE)) {
                     for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                         rows.merge((int) cursor.value()[0], 1, Integer::sum);
                     }

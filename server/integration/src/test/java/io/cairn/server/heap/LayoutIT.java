@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -107,6 +107,6 @@ class LayoutIT {
     private static boolean isInRows(Node node, String name) {
         byte[] key = name.getBytes(StandardCharsets.US_ASCII);
         return MetaRow.inRows(
-                node.server().context().keyspace().store().meta(KeyHash.of(0, key), 0, key, ReadOptions.DISK));
+                node.server().context().keyspace().store().meta(KeyHash.of(0, key), 0, key, ReadMode.DISK));
     }
 }

@@ -7,7 +7,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
@@ -115,7 +115,7 @@ final class FailedCommitIT {
         }
 
         @Override
-        public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadOptions mode, RandomGenerator random) {
+        public RowCursor.@Nullable Pick randomKey(int namespace, long count, ReadMode mode, RandomGenerator random) {
             return rows.randomKey(namespace, count, mode, random);
         }
 
@@ -166,17 +166,17 @@ final class FailedCommitIT {
         }
 
         @Override
-        public byte @Nullable [] get(Family family, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] get(Family family, byte[] key, ReadMode mode) {
             return rows.get(family, key, mode);
         }
 
         @Override
-        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadOptions mode) {
+        public byte @Nullable [] meta(int hash, int namespace, byte[] key, ReadMode mode) {
             return rows.meta(hash, namespace, key, mode);
         }
 
         @Override
-        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadOptions mode) {
+        public RowCursor cursor(Family family, byte[] from, byte @Nullable [] to, ReadMode mode) {
             return rows.cursor(family, from, to, mode);
         }
 

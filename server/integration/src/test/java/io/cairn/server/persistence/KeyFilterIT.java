@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.server.corruption.Flips;
@@ -78,7 +78,7 @@ final class KeyFilterIT {
             RocksRowStore store = store(server);
             store.flush();
             Set<String> passing = new TreeSet<>();
-            try (RowCursor rows = store.cursor(Family.META, new byte[0], null, ReadOptions.DISK_ONCE)) {
+            try (RowCursor rows = store.cursor(Family.META, new byte[0], null, ReadMode.DISK_ONCE)) {
                 for (rows.seekToFirst(); rows.valid(); rows.next()) {
                     byte[] name = MetaKey.name(rows.key());
                     if (!store.provesAbsent(MetaKey.namespace(rows.key()), name)) {

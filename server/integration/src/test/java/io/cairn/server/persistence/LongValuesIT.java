@@ -4,7 +4,7 @@ import static io.cairn.testing.peer.Await.awaitText;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.peer.RespClient;
@@ -96,7 +96,7 @@ final class LongValuesIT {
         flush(server); // a range deletion takes effect with the next flush
         int count = 0;
         try (RowCursor rows =
-                server.context().keyspace().store().cursor(Family.VALUES, new byte[0], null, ReadOptions.DISK)) {
+                server.context().keyspace().store().cursor(Family.VALUES, new byte[0], null, ReadMode.DISK)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
                 count++;
             }

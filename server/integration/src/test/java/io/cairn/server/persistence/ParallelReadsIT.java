@@ -12,7 +12,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.server.replication.CapabilityFilter;
@@ -309,7 +309,7 @@ final class ParallelReadsIT {
         flush(server);
         DiskReads reads = server.context().keyspace().readPool().reads();
         while (!reads.isSlow()) {
-            reads.end(ReadOptions.DISK, reads.begin(ReadOptions.DISK));
+            reads.end(ReadMode.DISK, reads.begin(ReadMode.DISK));
         }
         send(List.of("FT.CREATE numbers PREFIX 1 e SCHEMA n NUMERIC"));
         server.awaitIdle();
@@ -320,7 +320,7 @@ final class ParallelReadsIT {
     private boolean hasGarbage() {
         byte[] from = {SystemRows.TRASHED_VERSION};
         byte[] to = {(byte) (SystemRows.TRASHED_VERSION + 1)};
-        try (RowCursor marks = server.context().keyspace().store().cursor(Family.SYSTEM, from, to, ReadOptions.DISK)) {
+        try (RowCursor marks = server.context().keyspace().store().cursor(Family.SYSTEM, from, to, ReadMode.DISK)) {
             marks.seekToFirst();
             return marks.valid();
         }

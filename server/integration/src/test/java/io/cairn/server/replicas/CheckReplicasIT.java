@@ -18,7 +18,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.server.differential.CommandGenerator;
 import io.cairn.server.differential.Families;
@@ -130,7 +130,7 @@ class CheckReplicasIT {
         byte[] other = source.getBytes(UTF_8);
         int namespace = keyspace.state().namespace(db, name);
         int ofOther = keyspace.state().namespace(db, other);
-        byte[] row = keyspace.store().meta(KeyHash.of(ofOther, other), ofOther, other, ReadOptions.DISK);
+        byte[] row = keyspace.store().meta(KeyHash.of(ofOther, other), ofOther, other, ReadMode.DISK);
         keyspace.maintain(rows -> {
             if (row == null) {
                 rows.deleteMeta(KeyHash.of(namespace, name), namespace, name);
@@ -300,7 +300,7 @@ class CheckReplicasIT {
     private static void loseRow(Member node, Family family, byte[] from) {
         Keyspace keyspace = node.server.context().keyspace();
         byte[] key;
-        try (RowCursor rows = keyspace.store().cursor(family, from, null, ReadOptions.DISK)) {
+        try (RowCursor rows = keyspace.store().cursor(family, from, null, ReadMode.DISK)) {
             rows.seekToFirst();
             key = rows.key();
         }
@@ -321,7 +321,7 @@ class CheckReplicasIT {
         int namespace = keyspace.state().namespace(0);
         for (String key : List.of("log", "set")) {
             byte[] name = key.getBytes(UTF_8);
-            byte[] row = keyspace.store().meta(KeyHash.of(namespace, name), namespace, name, ReadOptions.DISK);
+            byte[] row = keyspace.store().meta(KeyHash.of(namespace, name), namespace, name, ReadMode.DISK);
             loseRow(replica, Family.ROWS, SystemRows.versionStart(MetaRow.version(Objects.requireNonNull(row))));
         }
         corrupt(replica, 0, "z", "missing");

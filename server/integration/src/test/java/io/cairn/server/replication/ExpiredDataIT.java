@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.DataTypes;
 import io.cairn.platform.time.Clock;
@@ -369,7 +369,7 @@ final class ExpiredDataIT {
             }
         };
         Keyspace keyspace = server.context().keyspace();
-        try (RowCursor keys = keyspace.store().cursor(Family.META, SystemRows.EMPTY, null, ReadOptions.DISK)) {
+        try (RowCursor keys = keyspace.store().cursor(Family.META, SystemRows.EMPTY, null, ReadMode.DISK)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 byte[] key = Arrays.copyOfRange(keys.key(), Integer.BYTES, keys.key().length);
                 int db = keyspace.state().database(ByteBuffer.wrap(keys.key()).getInt(), key);

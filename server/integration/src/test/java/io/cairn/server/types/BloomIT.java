@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.types.element.MurmurHash2;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Seeded;
@@ -279,7 +279,7 @@ final class BloomIT {
             server.context().watches().ignore(listener);
         }
         assertTrue(!written.isEmpty() && written.size() <= 7 + layers, written.size() + " rows");
-        byte[] page = server.context().keyspace().store().get(Family.ROWS, written.get(0), ReadOptions.DISK);
+        byte[] page = server.context().keyspace().store().get(Family.ROWS, written.get(0), ReadMode.DISK);
         int pageRow = written.get(0).length + Objects.requireNonNull(page).length;
         int header = chunk("f", 0).length;
         // Each further layer adds a hash function and its own parameters. 30 layers hold a billion items.

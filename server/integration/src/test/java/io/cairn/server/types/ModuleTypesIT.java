@@ -12,7 +12,7 @@ import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Modules;
@@ -351,7 +351,7 @@ final class ModuleTypesIT {
     /** Release 1.0 reads the layouts up to 5. */
     private static boolean hasNewLayout(RunningServer server) {
         return Objects.requireNonNull(
-                        server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadOptions.DISK))[0]
+                        server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadMode.DISK))[0]
                 > 5;
     }
 

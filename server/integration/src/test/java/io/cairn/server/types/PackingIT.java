@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadOptions;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
@@ -71,6 +71,6 @@ final class PackingIT {
     /** Release 1.2 reads the layouts up to 9. */
     private static int layout(RunningServer server) {
         return Objects.requireNonNull(
-                server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadOptions.DISK))[0];
+                server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadMode.DISK))[0];
     }
 }

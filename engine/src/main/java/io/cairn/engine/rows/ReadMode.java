@@ -5,7 +5,7 @@ package io.cairn.engine.rows;
  *
  * <p><i>Immutable.</i>
  */
-public enum ReadOptions {
+public enum ReadMode {
     /** Reads only from memory, and throws {@link WouldBlockException} if that is not enough. For event loops. */
     MEMORY,
     /** May block on disk I/O. For all other threads. */
@@ -38,7 +38,7 @@ public enum ReadOptions {
      * The variant for rows that will soon be deleted or not be read again. A key's META row is cached regardless,
      * because every command on the key reads it.
      */
-    public ReadOptions once() {
+    public ReadMode once() {
         return this == PREFETCH || this == PREFETCH_ONCE ? PREFETCH_ONCE : mayWait() ? DISK_ONCE : MEMORY_ONCE;
     }
 }
