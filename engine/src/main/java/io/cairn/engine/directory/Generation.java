@@ -365,6 +365,11 @@ public final class Generation implements Closeable {
     /** A missing store or WAL must not be recreated, because it would be empty. */
     private static void requireParts(DataDirectory data, EngineOptions options, String name) throws IOException {
         takeRenewedLog(data, name);
+        if (!options.memory() && Files.notExists(data.store(name)) && Files.exists(data.image(name))) {
+            throw new IOException(data.root() + " has the data of engine memory, and " + data.store(name)
+                    + " is missing: start with engine memory. To change the engine, fill an empty directory from an"
+                    + " RDB file or from another node");
+        }
         requirePart(data, options.memory() ? data.image(name) : data.store(name));
         requirePart(data, data.wal(name));
     }

@@ -102,6 +102,19 @@ class ImageTest {
     }
 
     @Test
+    void theDefaultEngineRefusesTheDirectoryAndNamesTheCause() throws IOException {
+        try (Engine engine = open()) {
+            write(engine, "precious", "1");
+        }
+        IOException refusal = assertThrows(
+                IOException.class, () -> Engine.open(EngineOptions.defaults(data()), commands, SnapshotSource.NONE));
+        assertTrue(refusal.getMessage().contains("start with engine memory"), refusal.getMessage());
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+        }
+    }
+
+    @Test
     void rowsSurviveAnyNumberOfIdChanges() throws IOException {
         try (Engine engine = open()) {
             fill(engine);
