@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.cli.Cairn;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.Processes;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -20,12 +21,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node of the swarm with its archive. Each of its starts has a new {@link NodeDraw}. */
 final class Member {
     private static final @Nullable String JAR = System.getProperty("cairn.swarm.jar");
+
+    private static final Pattern GENERATION = Pattern.compile("gen-\\d+");
 
     final Node node;
     final Controls controls;
@@ -55,7 +60,16 @@ final class Member {
 
     /** Starts the node as a replica, or as a primary if it is given none. */
     void start(@Nullable Member primary) throws IOException {
-        NodeDraw draw = NodeDraw.of(random);
+        boolean isInMemory = random.nextInt(9) == 0;
+        if (!isInMemory && hasOnlyImage()) {
+            if (primary == null) {
+                isInMemory = true;
+            } else {
+                history.accept("emptying " + node + " to change its engine");
+                wipe();
+            }
+        }
+        NodeDraw draw = NodeDraw.of(random, isInMemory);
         history.accept("starting " + node + " with " + String.join(" ", draw.options()) + " "
                 + String.join(" ", draw.directives()));
         List<String> options = options(draw);
@@ -75,6 +89,13 @@ final class Member {
             directives.addAll(List.of("--replicaof", "127.0.0.1", "" + primary.node.port()));
         }
         node.program(program.withOptions(options.toArray(String[]::new))).start(directives.toArray(String[]::new));
+    }
+
+    /** The in-memory engine opens the data of the default engine, but not the other way round. */
+    private boolean hasOnlyImage() throws IOException {
+        Path current = node.directory().resolve("CURRENT");
+        Matcher generation = GENERATION.matcher(Files.exists(current) ? Latin1.text(Files.readAllBytes(current)) : "");
+        return generation.find() && !Files.exists(node.directory().resolve(generation.group() + "/store"));
     }
 
     private List<String> options(NodeDraw draw) {
@@ -131,7 +152,7 @@ final class Member {
                         && !primary.infoOr("backup_last_time", "").equals("0"));
         CommandRun.of("backup", "flush", "-h", "127.0.0.1", "-p", primary.node.port())
                 .exited(0);
-        NodeDraw draw = NodeDraw.of(random);
+        NodeDraw draw = NodeDraw.of(random, false);
         history.accept("restoring with " + String.join(" ", draw.options()));
         List<String> arguments = List.of(
                 "backup",

@@ -11,8 +11,7 @@ import java.util.Random;
  * @param options those of the JVM
  */
 record NodeDraw(List<String> options, List<String> directives) {
-    static NodeDraw of(Random random) {
-        boolean isInMemory = random.nextInt(9) == 0;
+    static NodeDraw of(Random random, boolean isInMemory) {
         List<String> options = new ArrayList<>();
         options.add("-Xmx" + (isInMemory ? "256m" : oneOf(random, "64m", "96m", "256m")));
         for (Switch each : Switch.values()) {

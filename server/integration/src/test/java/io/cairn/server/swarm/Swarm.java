@@ -185,6 +185,12 @@ final class Swarm {
     private void verify() throws IOException {
         reference.awaitCounts(primary.node);
         awaitApplied();
+        try (RespClient client = primary.node.connect()) {
+            for (Unit unit : writes.trickle()) {
+                reference.write(List.of(unit), client);
+            }
+        }
+        awaitApplied();
         reference.verify(replica.node, "replica");
         reference.awaitCounts(replica.node);
         for (Member member : List.of(primary, replica)) {

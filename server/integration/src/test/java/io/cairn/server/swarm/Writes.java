@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -20,7 +21,7 @@ import java.util.stream.Stream;
  *   %n            a number below 1,000          %r   a rank from -100 to 99
  *   %f            one of 40 fields              %m   one of 3,000 members
  *   %v, %V        a short and a long value      %T   an expiry time
- *   {N words}     the words, up to N times
+ *   {N words}     the words, up to N times      %L   a value just too long for a listpack
  * </pre>
  */
 final class Writes {
@@ -141,12 +142,24 @@ final class Writes {
     /** These exclude all other batches, so they are drawn rarely. */
     private static final List<String> EXCLUSIVE = List.of("SWAPDB 1 2", "SELECT 2; FLUSHDB; SELECT 0");
 
+    /** A new collection that is updated so often that it moves to rows. */
+    private static final List<String> BURSTS = List.of(
+            "DEL h:; HSET = f0 %L {9 %f %v}{70 ; HINCRBY = count 1}",
+            "DEL z:; ZADD = 1 %L {9 %n %f}{70 ; ZINCRBY = 1 f0}");
+
     /** Most commands of a round are some of these: sessions, counters, and small changes of long values. */
-    private static final List<String> FREQUENT =
-            List.of("SET s: %v", "SET s: %v PXAT %T", "PEXPIREAT s: %T", "INCR n:", "APPEND d: %v", "HSET h: %f %v");
+    private static final List<String> FREQUENT = List.of(
+            "SET s: %v",
+            "SET s: %v",
+            "SET s: %v",
+            "SET s: %v PXAT %T",
+            "PEXPIREAT s: %T",
+            "INCR n:",
+            "APPEND d: %v",
+            "HSET h: %f %v");
 
     private static final Pattern REPETITION = Pattern.compile("\\{(\\d+) ([^}]*)}");
-    private static final Pattern PLACEHOLDER = Pattern.compile("%[a-zV]");
+    private static final Pattern PLACEHOLDER = Pattern.compile("%[a-zLV]");
 
     private final Random random;
     private final LongSupplier expiryTimes;
@@ -173,29 +186,47 @@ final class Writes {
 
     /** Returns the writes of one round. */
     List<Unit> round() {
-        List<String> mix = new ArrayList<>();
         int rarity = 1 + random.nextInt(6);
-        Stream.concat(CREATIONS.stream(), UPDATES.stream())
+        List<String> others = Stream.concat(CREATIONS.stream(), UPDATES.stream())
                 .filter(template -> random.nextInt(rarity) == 0)
-                .forEach(mix::add);
-        List<String> frequent = new ArrayList<>();
-        for (int i = random.nextInt(10); i >= 0; i--) {
-            frequent.add(oneOf(FREQUENT));
-        }
-        double otherShare = mix.isEmpty() ? 0 : oneOf(List.of(0.03, 0.15, 0.6));
-        double unitShare = oneOf(List.of(0.002, 0.02, 0.2));
-        double exclusiveShare = oneOf(List.of(0.0, 0.0005, 0.004));
+                .toList();
+        List<String> frequent = Stream.generate(() -> oneOf(FREQUENT))
+                .limit(1 + random.nextInt(10))
+                .toList();
+        double otherShare = oneOf(List.of(0.02, 0.02, 0.1, 0.6));
+        double exclusiveShare = oneOf(List.of(0.0, 0.0, 0.003));
+        double burstShare = oneOf(List.of(0.0, 0.002, 0.004));
         hotShare = oneOf(List.of(0.0, 0.0, 0.2));
-        int maxUnitSize = oneOf(List.of(4, 40, 400, 400));
+        Supplier<List<String>> templates = () -> {
+            if (random.nextDouble() < exclusiveShare) {
+                return EXCLUSIVE;
+            } else if (random.nextDouble() < burstShare) {
+                return BURSTS;
+            }
+            return random.nextDouble() < otherShare && !others.isEmpty() ? others : frequent;
+        };
+        int commands = otherShare > 0.5 ? 1000 : oneOf(List.of(2000, 4500, 7000));
+        return units(templates, commands, oneOf(List.of(0.002, 0.01, 0.2)), oneOf(List.of(4, 40, 400, 400)));
+    }
 
+    /** Returns a few small writes, mostly to the same keys, as a replica without a backlog applies them on its link. */
+    List<Unit> trickle() {
+        hotShare = 0.9;
+        List<Unit> units = units(() -> random.nextInt(4) == 0 ? UPDATES : FREQUENT, 60, 0.3, 3);
+        units.addAll(singles(expand(oneOf(BURSTS))));
+        return units;
+    }
+
+    /** @param unitShare the share of the units that are transactions or scripts, with up to {@code maxUnitSize} templates */
+    private List<Unit> units(Supplier<List<String>> templates, int count, double unitShare, int maxUnitSize) {
         List<Unit> units = new ArrayList<>();
-        for (int left = otherShare > 0.5 ? 1000 : oneOf(List.of(1500, 3000, 5000)); left > 0; ) {
+        for (int left = count; left > 0; ) {
             boolean isSingle = random.nextDouble() >= unitShare;
             List<Unit.Command> commands = new ArrayList<>();
-            for (int i = isSingle ? 0 : random.nextInt(maxUnitSize); i >= 0; i--, left--) {
-                double kind = random.nextDouble();
-                commands.addAll(expand(oneOf(kind < exclusiveShare ? EXCLUSIVE : kind < otherShare ? mix : frequent)));
+            for (int i = isSingle ? 0 : random.nextInt(maxUnitSize); i >= 0; i--) {
+                commands.addAll(expand(oneOf(templates.get())));
             }
+            left -= commands.size();
             if (isSingle) {
                 units.addAll(singles(commands));
             } else {
@@ -246,6 +277,7 @@ final class Writes {
             case "%f" -> "f" + random.nextInt(40);
             case "%m" -> "m" + random.nextInt(3000);
             case "%v" -> ("v" + random.nextInt(30)).repeat(1 + random.nextInt(6));
+            case "%L" -> "L".repeat(70);
             case "%V" -> ("V" + Integer.toHexString(random.nextInt())).repeat(oneOf(List.of(40, 100, 300, 300, 1100)));
             default -> throw new IllegalArgumentException(placeholder);
         };
