@@ -580,7 +580,10 @@ class ArchitectureTest {
                 .check(CLASSES);
     }
 
-    /** A slot import executes another node's commands as its own writes, in batches that never leave that mode. */
+    /**
+     * A slot import executes another node's commands as its own writes, in batches that never leave that mode. An executor
+     * may delegate to another, and {@code FileLoad} executes SCRIPT LOAD by itself, which accesses no data.
+     */
     @Test
     void replayGetsItsModeInOnePlace() {
         noClasses()
@@ -588,6 +591,10 @@ class ArchitectureTest {
                 .resideOutsideOfPackages("io.cairn.server.cluster.moves", "io.cairn.bench.micro")
                 .and()
                 .doNotBelongToAnyOf(CommandApplier.class)
+                .and()
+                .areNotAssignableTo(CommandExecutor.class)
+                .and()
+                .doNotHaveSimpleName("FileLoad")
                 .should()
                 .callMethod(BatchMode.class, "streaming", boolean.class)
                 .orShould()
