@@ -55,7 +55,15 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         LargeRows.reading(length); // a small payload may expand to a large value
-        EntrySink.super.longString(db, key, expireAtMillis, length, value);
+        batch.needs().expectRows(length / ROW_BYTES);
+        NewRows target = open(true, length / ROW_BYTES);
+        row = Strings.load( // in chunks, because a replica cannot refuse a value that exceeds its heap
+                target.newVersion(),
+                length,
+                value,
+                MetaRow.NO_EXPIRY,
+                (chunkKey, chunk) -> target.put(Family.ROWS, chunkKey, chunk));
+        target.finish();
     }
 
     @Override
