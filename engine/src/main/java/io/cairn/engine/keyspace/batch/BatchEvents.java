@@ -69,14 +69,10 @@ public final class BatchEvents {
     /** Queues another kind of announcement. */
     public void announce(Announcement announcement) {
         queued.add(announcement);
-        long bytes = countedBytes(announcement);
+        // A replay announces little more than the arguments of its commands, which have their own reservation.
+        long bytes = mode.isStreaming() ? 0 : announcement.heapBytes();
         heapBytes += bytes;
         counter.accept(bytes);
-    }
-
-    /** A replay announces little more than the arguments of its commands, which have their own reservation. */
-    private long countedBytes(Announcement announcement) {
-        return mode.isStreaming() ? 0 : announcement.heapBytes();
     }
 
     /** Returns the heap that is counted for the queued announcements. */
@@ -103,7 +99,8 @@ public final class BatchEvents {
         int size = (int) mark;
         if (queued.size() > size) {
             List<Announcement> undone = queued.subList(size, queued.size());
-            undone.forEach(each -> heapBytes -= countedBytes(each));
+            // Those of a replay are not counted, and streaming mode has ended by now.
+            undone.forEach(each -> heapBytes = Math.max(0, heapBytes - each.heapBytes()));
             undone.clear();
         }
     }

@@ -272,6 +272,18 @@ class CommandBatchTest {
     }
 
     @Test
+    void rollingBackAReplayedAnnouncementReleasesNoHeap() {
+        batch.begin(NOW);
+        CommittableBatch.Mark mark = batch.mark();
+        batch.mode().streaming(true);
+        batch.events().announce(() -> 1000);
+        batch.mode().streaming(false);
+        batch.rollback(mark);
+        assertEquals(0, batch.events().heapBytes());
+        batch.commit();
+    }
+
+    @Test
     void selectsTheDatabaseOnlyWhenItChanges() {
         set(0, "a", row("v", MetaRow.NO_EXPIRY));
         set(0, "b", row("v", MetaRow.NO_EXPIRY));
