@@ -150,15 +150,12 @@ public final class Replay implements Closeable {
     private void fallBack(long until, long failedAt, Throwable failure) throws IOException {
         LOG.debug("repeating a replay without optimizations offset={}", failedAt, failure);
         long skipped = keyspace.divergence().errors();
-        boolean isComplete = false;
         try (ReplayPass plain = open(false)) {
-            plain.applyUntil(until);
-            isComplete = true;
-        } finally {
-            if ((isComplete || appliedOffset() > failedAt)
-                    && keyspace.divergence().errors() == skipped) {
+            plain.applyUntil(Math.min(until, failedAt + 1));
+            if (keyspace.divergence().errors() == skipped) {
                 report(failedAt, failure);
             }
+            plain.applyUntil(until);
         }
     }
 
