@@ -49,6 +49,8 @@ final class Meetings {
             new Exclusion(RESTORE, HINT, OLD_ROW, MAXDISK, MEMORY_ENGINE),
             // The size is counted from the values that hints would not read.
             new Exclusion(MAXDISK, HINT, OLD_ROW, MEMORY_ENGINE),
+            // It is counted only once the keyspace is in use.
+            new Exclusion(MAXDISK, RECOVERY),
             // These save reads from disk, or need temporary SST files.
             new Exclusion(MEMORY_ENGINE, HINT, OLD_ROW, PREFETCH, KEY_WINDOW, SPILL, UNPACKING),
             // A primary records no hints for an exclusive batch, which has only one unit.

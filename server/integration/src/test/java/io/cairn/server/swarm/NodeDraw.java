@@ -21,7 +21,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         }
 
         List<String> directives = new ArrayList<>(List.of("--engine", isInMemory ? "memory" : "rocksdb"));
-        draw(random, directives, "rocksdb-row-cache-bytes", "1", "1", "1", "256kb", "256kb", "1mb", "0");
+        draw(random, directives, "rocksdb-row-cache-bytes", "1", "1", "256kb", "256kb", "256kb", "1mb", "0");
         draw(random, directives, "rocksdb-block-cache-bytes", "1mb", "1mb", "0");
         draw(random, directives, "rocksdb-write-buffer-bytes", "256kb", "2mb", "0", "0");
         draw(random, directives, "wal-segment-bytes", "1mb", "64mb");
@@ -29,7 +29,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         draw(random, directives, "repl-full-sync-format", "rdb", "files");
         draw(random, directives, "disk-threads", "0", "1", "4");
         draw(random, directives, "io-threads", "1", "2");
-        draw(random, directives, "maxdisk", !isInMemory && random.nextInt(7) == 0 ? "1gb" : "0");
+        draw(random, directives, "maxdisk", !isInMemory && random.nextInt(6) == 0 ? "1gb" : "0");
         if (random.nextBoolean()) { // A resync copies files only between nodes with the same limits.
             draw(random, directives, "hash-max-listpack-entries", "0", "16", "512");
             draw(random, directives, "hash-max-listpack-value", "8", "64", "2000");
