@@ -11,7 +11,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,7 @@ final class SwarmIT {
     final Testbed testbed = new Testbed();
 
     @Seeded(runs = 3, longRuns = 60)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void everyPathOfAWriteLeadsToTheSameData(long seed) throws IOException, InterruptedException {
         LOG.info("seed={}", seed);
         Path trace = Files.createFile(testbed.directory().resolve("trace"));
