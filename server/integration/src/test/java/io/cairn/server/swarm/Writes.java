@@ -156,6 +156,7 @@ final class Writes {
             "PEXPIREAT s: %T",
             "INCR n:",
             "APPEND d: %v",
+            "SETRANGE d: %n %v",
             "HSET h: %f %v");
 
     private static final Pattern REPETITION = Pattern.compile("\\{(\\d+) ([^}]*)}");
@@ -191,7 +192,7 @@ final class Writes {
                 .filter(template -> random.nextInt(rarity) == 0)
                 .toList();
         List<String> frequent = Stream.generate(() -> oneOf(FREQUENT))
-                .limit(1 + random.nextInt(10))
+                .limit(oneOf(List.of(1, 4, 20, 20, 20)))
                 .toList();
         double otherShare = oneOf(List.of(0.02, 0.02, 0.1, 0.6));
         double exclusiveShare = oneOf(List.of(0.0, 0.0, 0.003));
@@ -206,7 +207,12 @@ final class Writes {
             return random.nextDouble() < otherShare && !others.isEmpty() ? others : frequent;
         };
         int commands = otherShare > 0.5 ? 1000 : oneOf(List.of(2000, 4500, 7000));
-        return units(templates, commands, oneOf(List.of(0.002, 0.01, 0.2)), oneOf(List.of(4, 40, 400, 400)));
+        List<Unit> units =
+                units(templates, commands, oneOf(List.of(0.002, 0.005, 0.02, 0.2)), oneOf(List.of(4, 40, 400, 400)));
+        if (random.nextInt(4) > 0) { // Some mechanisms serve only a long backlog, and this is the cheapest way to one.
+            units.addAll(singles(List.of(new Unit.Command(List.of("PUBLISH", "channel", "m".repeat(300_000)), false))));
+        }
+        return units;
     }
 
     /** Returns a few small writes, mostly to the same keys, as a replica without a backlog applies them on its link. */
