@@ -43,6 +43,8 @@ final class Meetings {
             new Exclusion(APPLIER, LINK, PROMOTION, RESTORE),
             new Exclusion(LINK, PROMOTION, RESTORE),
             new Exclusion(PROMOTION, RESTORE),
+            // A hint replaces a read only under the stripe of its key, and the batch of a promotion takes no stripes.
+            new Exclusion(PROMOTION, HINT),
             // The link reads no log, and leaves everything that can block to the applier.
             new Exclusion(LINK, HINT, OLD_ROW, PREFETCH, KEY_WINDOW, RUN, EXCLUSIVE, SPILL),
             // An archive has no hints, and is restored to disk without a limit.

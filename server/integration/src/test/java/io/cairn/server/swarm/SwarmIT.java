@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class SwarmIT {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmIT.class);
-    private static final int SEEDS_FOR_ALL_PAIRS = 40;
+    private static final int SEEDS_FOR_ALL_PAIRS = 60;
     private static final Meetings MEETINGS = new Meetings();
 
     private static int seeds;
@@ -36,7 +36,7 @@ final class SwarmIT {
     @RegisterExtension
     final Testbed testbed = new Testbed();
 
-    @Seeded(runs = 3, longRuns = 60)
+    @Seeded(runs = 3, longRuns = 80)
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void everyPathOfAWriteLeadsToTheSameData(long seed) throws IOException, InterruptedException {
         LOG.info("seed={}", seed);
