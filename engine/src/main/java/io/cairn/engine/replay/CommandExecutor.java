@@ -53,6 +53,11 @@ public interface CommandExecutor {
     /** Returns whether the command must run while no other batch is in progress. */
     boolean isExclusive(byte[][] args);
 
+    /** Returns whether the command may read the values of its keys, and not only their heads. */
+    default boolean readsValues(byte[][] args) {
+        return true;
+    }
+
     /** Returns what loads the rows of the command without executing it, or null if there is no such thing. */
     default @Nullable DryRun dryRun(int db, byte[][] args) {
         return null;

@@ -1,6 +1,5 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.hint.Hint;
@@ -14,11 +13,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
-import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,25 +49,6 @@ final class KeyWindow {
 
     /** The applied offset does not advance while a window is loaded. */
     private static final double MAX_LOAD_NANOS = 1e9;
-
-    /** The logged commands that do not read the value of their key. */
-    private static final Set<ByteBuffer> NEED_ONLY_HEADS = Stream.of(
-                    "set",
-                    "setex",
-                    "psetex",
-                    "setnx",
-                    "mset",
-                    "del",
-                    "unlink",
-                    "restore",
-                    "expire",
-                    "pexpire",
-                    "expireat",
-                    "pexpireat",
-                    "persist")
-            .flatMap(name -> Stream.of(name, name.toUpperCase(Locale.ROOT)))
-            .map(name -> ByteBuffer.wrap(ByteText.bytes(name)))
-            .collect(Collectors.toUnmodifiableSet());
 
     private final EngineContext context;
     private final CommandExecutor executor;
@@ -171,7 +147,7 @@ final class KeyWindow {
 
     private void add(Keyspace keyspace, int selected, byte[][] args, long commandEnd, List<WantedKey> keys) {
         byte[] only = executor.simpleKey(args);
-        boolean needsValue = !NEED_ONLY_HEADS.contains(ByteBuffer.wrap(args[0]))
+        boolean needsValue = executor.readsValues(args)
                 && (only == null || oldRows == null || oldRows.expected(commandEnd, selected, only) == null);
         executor.keys(selected, args, (name, db) -> {
             WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);

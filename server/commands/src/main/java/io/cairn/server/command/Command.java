@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.ObjIntConsumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  * @param otherKeys the keys that {@code keys} cannot describe; a call uses no further keys unless a flag says so
  * @param keyUse how a given call accesses its key, if {@code keys} only lists the possibilities
  * @param mayWrite whether a given call writes, if {@link Flag#MAY_REPLICATE} does not apply to every call
+ * @param headsOnly whether a given call needs the types, lengths or TTLs of its keys at most, and not their values
  * @param elements the elements that the command looks up in its only key, if any
  * @param channels the arguments that are channel names and need an ACL permission
  * @param logged the forms in which the command is logged and replicated; empty if it never changes a key
@@ -36,6 +38,7 @@ public record Command(
         @Nullable OtherKeys otherKeys,
         @Nullable KeyUse keyUse,
         @Nullable MayWrite mayWrite,
+        Predicate<byte[][]> headsOnly,
         @Nullable ElementSpec elements,
         Channels channels,
         String group,
@@ -96,6 +99,7 @@ public record Command(
         private @Nullable OtherKeys otherKeys;
         private @Nullable KeyUse keyUse;
         private @Nullable MayWrite mayWrite;
+        private Predicate<byte[][]> headsOnly = args -> false;
         private @Nullable ElementSpec elements;
         private Channels channels = Channels.NONE;
         private final List<String> extraCategories = new ArrayList<>();
@@ -137,6 +141,17 @@ public record Command(
         /** Declares which calls may write. */
         public Builder mayWrite(MayWrite calls) {
             mayWrite = calls;
+            return this;
+        }
+
+        /** Declares that the command does not read the values of its keys, so that they are not loaded for it. */
+        public Builder headsOnly() {
+            return headsOnly(args -> true);
+        }
+
+        /** Declares the same for some calls. */
+        public Builder headsOnly(Predicate<byte[][]> calls) {
+            headsOnly = calls;
             return this;
         }
 
@@ -211,6 +226,7 @@ public record Command(
                     otherKeys,
                     keyUse,
                     mayWrite,
+                    headsOnly,
                     elements,
                     channels,
                     group,

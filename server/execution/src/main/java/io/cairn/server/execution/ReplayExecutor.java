@@ -202,6 +202,12 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
+    public boolean readsValues(byte[][] args) {
+        CommandTable.Entry entry = find(args);
+        return entry != null && !entry.command().headsOnly().test(args);
+    }
+
+    @Override
     public @Nullable DryRun dryRun(int db, byte[][] args) {
         CommandTable.Entry entry = find(args);
         return entry == null ? null : DryRuns.of(entry, db, withOriginalName(args));

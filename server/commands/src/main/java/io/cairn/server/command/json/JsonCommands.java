@@ -32,13 +32,13 @@ public final class JsonCommands {
     /** All JSON commands. */
     public static List<Command> commands() {
         return Stream.of(
-                        grow("json.set", -4, Assignments::set, UPDATE),
+                        grow("json.set", -4, Assignments::set, UPDATE).headsOnly(JsonCommands::isOnRoot),
                         grow("json.merge", -4, Assignments::merge, UPDATE),
                         of("json.mset", -4, MultiSet::mset)
                                 .flags(WRITE, DENYOOM)
                                 .keys(KeySpec.range(1, -1, 3, RW, ACCESS, UPDATE)),
-                        write("json.del", -2, Removals::del, DELETE),
-                        write("json.forget", -2, Removals::del, DELETE),
+                        write("json.del", -2, Removals::del, DELETE).headsOnly(JsonCommands::isOnRoot),
+                        write("json.forget", -2, Removals::del, DELETE).headsOnly(JsonCommands::isOnRoot),
                         write("json.clear", -2, Removals::clear, DELETE),
                         calculation(Arithmetic.ADD),
                         calculation(Arithmetic.MULTIPLY),
@@ -99,6 +99,10 @@ public final class JsonCommands {
     private static Command.Builder grow(
             String name, int arity, Function<JsonCall, Reply> handler, KeySpec.Access change) {
         return write(name, arity, handler, change).flags(DENYOOM);
+    }
+
+    private static boolean isOnRoot(byte[][] args) {
+        return args.length < 3 || (args[2].length == 1 && (args[2][0] == '$' || args[2][0] == '.'));
     }
 
     private static Command.Builder calculation(Arithmetic operation) {

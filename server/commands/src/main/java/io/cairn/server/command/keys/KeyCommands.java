@@ -38,26 +38,31 @@ public final class KeyCommands {
                 Command.of("del", -2, KeyNameCommands::delete)
                         .flags(WRITE)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("unlink", -2, KeyNameCommands::delete)
                         .flags(WRITE, FAST)
                         .keys(KeySpec.range(1, -1, 1, RM, DELETE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("exists", -2, KeyNameCommands::exists)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("touch", -2, KeyNameCommands::touch)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.range(1, -1, 1, RO))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("type", 2, KeyNameCommands::type)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("rename", 3, KeyNameCommands::rename)
@@ -86,49 +91,58 @@ public final class KeyCommands {
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("pexpire", -3, Deadlines::pexpire)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("expireat", -3, Deadlines::expireat)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("pexpireat", -3, Deadlines::pexpireat)
                         .logs("PEXPIREAT key unix-time-milliseconds [NX|XX|GT|LT]", "DEL key", "UNLINK key")
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("ttl", 2, Deadlines::ttl)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("pttl", 2, Deadlines::pttl)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("expiretime", 2, Deadlines::expiretime)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("pexpiretime", 2, Deadlines::pexpiretime)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO, ACCESS))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("persist", 2, Deadlines::persist)
                         .flags(WRITE, FAST)
                         .keys(KeySpec.one(1, RW, UPDATE))
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("scan", -2, Iteration::scan)
@@ -173,6 +187,7 @@ public final class KeyCommands {
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .categories("dangerous")
+                        .headsOnly()
                         .group("generic")
                         .build(),
                 Command.of("restore-asking", -4, Dumps::restore)
@@ -183,6 +198,7 @@ public final class KeyCommands {
                         .flags(WRITE, DENYOOM, ASKING)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .categories("keyspace", "dangerous")
+                        .headsOnly()
                         .group("server")
                         .build(),
                 object());
@@ -200,6 +216,9 @@ public final class KeyCommands {
     }
 
     private static Command.Builder ofKey(String name, Handler handler) {
-        return Command.of(name, 3, handler).flags(READONLY).keys(KeySpec.one(2, RO));
+        return Command.of(name, 3, handler)
+                .flags(READONLY)
+                .keys(KeySpec.one(2, RO))
+                .headsOnly();
     }
 }

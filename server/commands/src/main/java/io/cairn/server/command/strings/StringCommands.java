@@ -37,23 +37,27 @@ public final class StringCommands {
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, RW, ACCESS, UPDATE, VARIABLE_FLAGS))
                         .keyUse(SetOptions::useOfKey)
+                        .headsOnly(args -> SetOptions.useOfKey(args).contains(OW))
                         .group("string")
                         .build(),
                 Command.of("setnx", 3, StringValueCommands::setnx)
                         .flags(WRITE, DENYOOM, FAST)
                         .keys(KeySpec.one(1, OW, INSERT))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("setex", 4, StringValueCommands::setex)
                         .logs("SET key value PXAT unix-time-milliseconds")
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("psetex", 4, StringValueCommands::psetex)
                         .logs("SET key value PXAT unix-time-milliseconds")
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("get", 2, StringValueCommands::get)
@@ -87,17 +91,20 @@ public final class StringCommands {
                 Command.of("mset", -3, StringValueCommands::mset)
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.range(1, -1, 2, OW, UPDATE))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("msetnx", -3, StringValueCommands::msetnx)
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.range(1, -1, 2, OW, INSERT))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("msetex", -4, StringValueCommands::msetex)
                         .logs("SET key value", "SET key value PXAT unix-time-milliseconds")
                         .flags(WRITE, DENYOOM, MOVABLEKEYS)
                         .keys(KeySpec.pairs(1, OW, UPDATE))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("delex", -2, StringValueCommands::delex)
@@ -126,6 +133,7 @@ public final class StringCommands {
                 Command.of("strlen", 2, Ranges::strlen)
                         .flags(READONLY, FAST)
                         .keys(KeySpec.one(1, RO))
+                        .headsOnly()
                         .group("string")
                         .build(),
                 Command.of("incr", 2, call -> Increments.incrby(call, 1))
