@@ -20,7 +20,21 @@ public enum Switch {
     /** Whether a replay prefetches the rows of the next commands. */
     REPLAY_PREFETCH("cairn.replay.prefetch", 1),
     /** Whether a replay loads the keys of a long backlog in key order. */
-    REPLAY_KEY_WINDOW("cairn.replay.window", 1);
+    REPLAY_KEY_WINDOW("cairn.replay.window", 1),
+    /** Whether the declared keys of cold commands are loaded without dry runs. */
+    DECLARED_KEYS("cairn.declared.keys", 1),
+    /** An event loop looks for keys in the block cache only while it finds this percentage of them there. */
+    PROBE_HIT_PERCENT("cairn.probe.hit.percent", 25),
+    /** How many bytes of value rows are compared with their heads per cold read of one. With 0, every read needs the head. */
+    VALUE_SCAN_BYTES("cairn.value.scan.bytes", 8 << 10),
+    /** A read begins with the value row while this percentage of similar keys has one. */
+    VALUE_FIRST_PERCENT("cairn.value.first.percent", 85),
+    /** Whether flushed files have unpartitioned filters and indexes. */
+    WHOLE_FILTERS("cairn.whole.filters", 1),
+    /** Small files are merged within level 0 if the level below has this size. A smaller one costs little to rewrite. */
+    LEVEL_0_MERGE_BASE_BYTES("cairn.level0.merge.base.bytes", 4 << 20),
+    /** The percentage of all CPUs that compaction may use beside clients while it has no debt. */
+    COMPACTION_CPU_PERCENT("cairn.compaction.cpu.percent", 10);
 
     private final String property;
     private final long value;

@@ -47,6 +47,11 @@ record NodeDraw(List<String> options, List<String> directives) {
             case SPILL_BYTES -> new String[] {"30000", "80000", "80000", "250000", "250000"};
             case REPLAY_COMMIT_UNITS -> new String[] {"1", "7", "300"};
             case REPLAY_COMMIT_KEYS -> new String[] {"3", "40", "100000"};
+            case DECLARED_KEYS, WHOLE_FILTERS -> new String[] {"0", "1"};
+            case PROBE_HIT_PERCENT -> new String[] {"0", "100"};
+            case VALUE_SCAN_BYTES -> new String[] {"0", "100000000", "100000000", "100000000"};
+            case VALUE_FIRST_PERCENT, LEVEL_0_MERGE_BASE_BYTES -> new String[] {"0"};
+            case COMPACTION_CPU_PERCENT -> new String[] {"1", "100"};
             case REPLAY_HINTS, REPLAY_PREFETCH, REPLAY_KEY_WINDOW -> new String[] {"0", "1", "1", "1"};
         };
     }
