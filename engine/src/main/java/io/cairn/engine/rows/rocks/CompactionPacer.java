@@ -14,6 +14,7 @@ import org.rocksdb.TickerType;
  * <ul>
  *   <li>While clients read from RocksDB, compaction may read a fixed small rate plus a multiple of the write rate. The
  *       multiple grows exponentially with the debt, so compaction uses the disk only as much as the writes require.
+ *       The {@link CompactionCpuLimit} does the same for the CPUs.
  *   <li>If the debt still grows, the rate of writers falls exponentially with it. It settles where compaction keeps up.
  *       When a compaction ends, it rises gradually, because a burst would have to be paid for with a pause.
  * </ul>
@@ -63,6 +64,8 @@ public final class CompactionPacer {
     private volatile double debt;
 
     // Guarded by this.
+    private final CompactionCpuLimit cpu =
+            new CompactionCpuLimit(Runtime.getRuntime().availableProcessors());
     private long updatedNanos = Stopwatch.nanos();
     private long reads;
     private long writtenBytes;
@@ -115,7 +118,10 @@ public final class CompactionPacer {
         database.work("change the rate limit", db -> {
             average(totalBytes, seconds);
             boolean yields = readsPerSecond >= CLIENT_READS_PER_SECOND && !isLifted;
-            limit(yields ? compactionRate(debt, writtenPerSecond) : UNLIMITED_BYTES_PER_SECOND);
+            limit(
+                    yields
+                            ? Math.min(compactionRate(debt, writtenPerSecond), cpu.bytesPerSecond(debt))
+                            : UNLIMITED_BYTES_PER_SECOND);
         });
         return writeRate(debt, memtableBytes);
     }
@@ -123,12 +129,18 @@ public final class CompactionPacer {
     private void average(long totalBytes, double seconds) {
         Statistics statistics = database.tuning().statistics();
         long totalReads = statistics.getTickerCount(TickerType.NUMBER_KEYS_READ)
+                + statistics.getTickerCount(TickerType.NUMBER_MULTIGET_KEYS_READ)
                 + statistics.getTickerCount(TickerType.NUMBER_DB_SEEK);
         double kept = Math.exp(-seconds / AVERAGE_SECONDS);
         readsPerSecond = kept * readsPerSecond + (totalReads - reads) / AVERAGE_SECONDS;
         writtenPerSecond = kept * writtenPerSecond + (totalBytes - writtenBytes) / AVERAGE_SECONDS;
         reads = totalReads;
         writtenBytes = totalBytes;
+        RateLimiter limiter = database.tuning().compactionLimiter();
+        if (limiter != null) {
+            cpu.measure(
+                    statistics.getTickerCount(TickerType.COMPACTION_CPU_TOTAL_TIME), limiter.getTotalBytesThrough());
+        }
     }
 
     private void limit(long bytesPerSecond) {

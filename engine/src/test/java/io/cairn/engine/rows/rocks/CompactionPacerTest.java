@@ -8,6 +8,7 @@ import io.cairn.engine.rows.ReadMode;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.Objects;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
@@ -124,6 +125,28 @@ class CompactionPacerTest {
         assertEquals(CompactionPacer.YIELDING_BYTES_PER_SECOND, compactionRate());
         pacer.lift();
         assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
+    }
+
+    @Test
+    void compactionAlsoYieldsToLookupsInBatches() {
+        CompactionPacer pacer = new CompactionPacer(database);
+        database.prefetchAll(Family.ROWS, Collections.nCopies(1000, new byte[1]));
+        pacer.update(0);
+        assertEquals(CompactionPacer.YIELDING_BYTES_PER_SECOND, compactionRate());
+    }
+
+    @Test
+    void theCpuLimitFollowsTheCostOfAByteAndEndsBeforeWritersAreThrottled() {
+        CompactionCpuLimit limit = new CompactionCpuLimit(2);
+        assertEquals(Long.MAX_VALUE, limit.bytesPerSecond(0), "the cost is not known yet");
+        limit.measure(1_000_000, 200 * MB);
+        assertEquals(40 * MB, limit.bytesPerSecond(0));
+        limit.measure(2_000_000, 220 * MB);
+        assertEquals(4 * MB, limit.bytesPerSecond(0));
+        assertTrue(limit.bytesPerSecond(CompactionPacer.THROTTLED_DEBT / 2) > 12 * MB);
+        assertEquals(Long.MAX_VALUE, limit.bytesPerSecond(CompactionPacer.THROTTLED_DEBT));
+        limit.measure(3_000_000, 220 * MB);
+        assertEquals(CompactionCpuLimit.MIN_BYTES_PER_SECOND, limit.bytesPerSecond(0));
     }
 
     private long compactionRate() {
