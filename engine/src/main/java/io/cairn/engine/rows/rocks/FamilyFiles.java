@@ -30,7 +30,8 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
      * @param rawBytes the size of the keys and values before compression
      * @param valueBytes the size of the values alone
      * @param dataBytes the size of the data blocks after compression
-     * @param hasOldLayout whether its index and filter are not partitioned, as in the files of earlier releases
+     * @param hasOldLayout whether its index and filter are not partitioned, as in the files of earlier releases. A
+     *     flushed file counts only once it has left level 0, which pins them.
      */
     public record Sst(
             String name,
@@ -46,6 +47,8 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
             boolean hasOldLayout) {
         private static Sst of(String name, int level, long bytes, TableProperties table) {
             String compression = table.getCompressionName();
+            // Only an ingested file has no column family of its own.
+            boolean isFlushed = level == 0 && table.getColumnFamilyId() == Integer.MAX_VALUE;
             return new Sst(
                     name,
                     level,
@@ -58,7 +61,7 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
                     table.getDataSize(),
                     // From format version 7, the name lists the numbers of the algorithms that the file uses.
                     compression.equals("LZ4") || compression.contains(";04;"),
-                    table.getIndexPartitions() == 0 && table.getNumDataBlocks() > 1);
+                    !isFlushed && table.getIndexPartitions() == 0 && table.getNumDataBlocks() > 1);
         }
     }
 
@@ -95,7 +98,7 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
         return new FamilyFiles(current, database.property(family, "rocksdb.live-blob-file-size"), List.copyOf(found));
     }
 
-    private static String name(String path) {
+    static String name(String path) {
         return path.substring(path.lastIndexOf('/') + 1);
     }
 

@@ -4,6 +4,7 @@ import io.cairn.engine.budget.CompactionLimits;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.Switch;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -65,6 +66,9 @@ public final class RocksTuning implements AutoCloseable {
 
     private static final int MAX_SHARDS = 64;
 
+    /** The whole filter and index of a flushed file take at most this part of a shard. */
+    private static final int WHOLE_FILTER_PART = 16;
+
     /** The size of the files that compactions write, unless {@link RocksWriter#fitFileSize} lowers it. */
     static final long FILE_BYTES = 64 << 20;
 
@@ -103,14 +107,16 @@ public final class RocksTuning implements AutoCloseable {
         BULK_LOAD
     }
 
-    /** Where an external SST file is expected to be ingested, and whether it is compressed. */
-    enum Placement {
-        ABOVE_OTHER_FILES,
-        BOTTOMMOST,
-        BOTTOMMOST_COMPRESSED;
+    /**
+     * Where an external SST file is expected to be ingested, and how it is written.
+     *
+     * @param isPartitioned whether its filter and its index are
+     */
+    record Placement(boolean isBottommost, boolean isCompressed, boolean isPartitioned) {
+        static final Placement ABOVE_OTHER_FILES = new Placement(false, false, true);
 
         static Placement bottommost(boolean isCompressed) {
-            return isCompressed ? BOTTOMMOST_COMPRESSED : BOTTOMMOST;
+            return new Placement(true, isCompressed, true);
         }
     }
 
@@ -223,15 +229,32 @@ public final class RocksTuning implements AutoCloseable {
     /** The options for an external SST file that will be ingested. */
     Options fileOptions(Family family, Placement placement) {
         Options created = new Options(database, families.get(family.ordinal()).getOptions());
-        if (placement == Placement.ABOVE_OTHER_FILES) {
-            created.setTableFormatConfig(table(family, flushedFilter));
+        if (!placement.isBottommost) {
+            BlockBasedTableConfig table = table(family, flushedFilter);
+            if (!placement.isPartitioned) {
+                table.setPartitionFilters(false).setIndexType(IndexType.kBinarySearch);
+            }
+            created.setTableFormatConfig(table);
         }
-        if (placement != Placement.BOTTOMMOST_COMPRESSED) {
+        if (!placement.isCompressed) {
             created.setCompressionPerLevel(List.of());
             created.setCompressionType(CompressionType.NO_COMPRESSION);
             created.setBottommostCompressionType(CompressionType.NO_COMPRESSION); // SstFileWriter prefers this one
         }
         return created;
+    }
+
+    /**
+     * Whether a flushed file needs a partitioned filter and index. Level 0 pins them anyway, so partitions only add a
+     * search to each lookup. But a whole one is a single entry of the block cache, and must be a small part of its shard.
+     */
+    boolean partitionsFlushed(Family family, long rows, long bytes, int keyBytes) {
+        double filterBytes = rows * FLUSHED_BLOOM_BITS / Byte.SIZE;
+        long indexBytes = Math.min(rows, bytes / blockBytes(family)) * keyBytes;
+        return !hasPointReads(family)
+                || !Switch.WHOLE_FILTERS.isOn()
+                || filterBytes + indexBytes
+                        > (double) Math.min(MIN_SHARD_BYTES, options.blockCacheBytes()) / WHOLE_FILTER_PART;
     }
 
     /** Whether the bottommost level of a column family uses LZ4, so that a {@link CompressionSample} applies to it. */

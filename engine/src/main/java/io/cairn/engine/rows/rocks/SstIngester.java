@@ -272,11 +272,12 @@ public final class SstIngester {
         } else if (!filesOf(family).isEmpty()) {
             put(family, rows, database.tuning().longRowBytes(family), batch);
         } else {
-            RocksTuning.Placement placement = placement(family, rows);
+            int parts = options.flushParts((long) bytes);
+            RocksTuning.Placement placement = placement(family, rows, (long) bytes, parts);
             if (placement == null) {
                 put(family, rows, 0, batch);
             } else {
-                writeParts(new Output(family, placement, batch, done), rows, options.flushParts((long) bytes));
+                writeParts(new Output(family, placement, batch, done), rows, parts);
             }
         }
     }
@@ -418,7 +419,7 @@ public final class SstIngester {
             try (WriteBatch batch = new WriteBatch()) {
                 Family family = table.family();
                 SortedRun rows = table.sorted(List.of());
-                RocksTuning.Placement placement = placement(family, rows);
+                RocksTuning.Placement placement = placement(family, rows, table.bytes(), 1);
                 FlushProgress done = new FlushProgress(part -> {}, table.size(), new FlushPacer(null));
                 if (placement == null) {
                     put(family, rows, 0, batch);
@@ -471,23 +472,26 @@ public final class SstIngester {
      * Returns where the files with these rows are expected to go, or null if the store is corrupt. An ingestion reads the
      * blocks that overlap its files, and a flush of RocksDB's memtable reads nothing.
      */
-    private RocksTuning.@Nullable Placement placement(Family family, SortedRun rows) {
+    private RocksTuning.@Nullable Placement placement(Family family, SortedRun rows, long bytes, int files) {
         RocksTuning tuning = database.tuning();
         boolean isBottommost = isBottommost(family, rows);
         if (!database.corruption().files().isEmpty()) {
             return null;
         }
-        return isBottommost
-                ? RocksTuning.Placement.bottommost(
-                        !tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)))
-                : RocksTuning.Placement.ABOVE_OTHER_FILES;
+        boolean isCompressed = isBottommost
+                && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)));
+        rows.seekToIndex(rows.size() / 2);
+        return new RocksTuning.Placement(
+                isBottommost,
+                isCompressed,
+                isBottommost || tuning.partitionsFlushed(family, rows.size() / files, bytes / files, rows.keyBytes()));
     }
 
     /** Writes rows to a synced SST file, and long rows to the batch. Returns false instead of creating an empty file. */
     private boolean write(Output output, SortedRun rows, Path file, RocksDatabase.Buffers buffers)
             throws RocksDBException, IOException {
         long longBytes = database.tuning().longRowBytes(output.family);
-        boolean hasTombstones = output.placement == RocksTuning.Placement.ABOVE_OTHER_FILES;
+        boolean hasTombstones = !output.placement.isBottommost();
         int rowsPerReport = output.done.rowsPerReport();
         boolean any = false;
         try (SstFile out = new SstFile(database.tuning(), output.family, output.placement, file, buffers)) {
