@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *       second, or when a key expires.
  *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
  *   <li>{@code wal-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
+ *   <li>{@code value-scan} finds the long values that can be read without their heads.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
@@ -94,13 +95,17 @@ public final class Janitor {
         deletions.thread.pendingWhile(() -> expires && clock.wallMillis() >= expirer.nextMillis());
         Task retaining = new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention));
         retaining.thread.pendingWhile(retention::isFlushing);
-        others = List.of(retaining, deletions, new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
+        others = List.of(
+                retaining,
+                deletions,
+                new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
+        Task scans = new Task("value-scan", () -> IDLE_MILLIS, context, this::scanValues);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
-        all = Stream.concat(Stream.concat(Stream.of(watch), others.stream()), Stream.of(compactions, scrubs))
+        all = Stream.concat(Stream.concat(Stream.of(watch, scans), others.stream()), Stream.of(compactions, scrubs))
                 .toList();
     }
 
@@ -290,6 +295,15 @@ public final class Janitor {
             }
         }
         return false;
+    }
+
+    /** Only a primary scans, because a replica assumes the heads for which it has hints. */
+    private boolean scanValues() {
+        Keyspace keyspace = context.keyspace();
+        return context.primary()
+                && keyspace.failure() == null
+                && keyspace.store() instanceof DiskStore disk
+                && disk.scanValues();
     }
 
     private boolean collect() throws IOException {

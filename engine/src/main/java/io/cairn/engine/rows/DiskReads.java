@@ -7,6 +7,7 @@ import io.cairn.platform.time.Stopwatch;
 import java.util.Map;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,8 @@ public final class DiskReads {
 
     private static final int PROCESSORS = Runtime.getRuntime().availableProcessors();
     private static final int STEP_BITS = 4;
+    private static final int MAX_BATCH_LOOKUPS = 64;
+    private static final long MAX_BATCH_MILLIS = 512;
 
     /** One in this many lookups of a thread is a sample of the latency. A prime avoids resonance with commands. */
     private static final int SAMPLE_INTERVAL = 17;
@@ -127,6 +130,11 @@ public final class DiskReads {
         return isDue;
     }
 
+    /** The most lookups for one batch. On a very slow disk, a batch would take long enough to count as a hung read. */
+    public int batchLookups() {
+        return (int) Math.max(1, MAX_BATCH_MILLIS / Math.max(MAX_BATCH_MILLIS / MAX_BATCH_LOOKUPS, latencyMillis()));
+    }
+
     /** Begins a batch of lookups, which can hang like a single one, but says nothing about their latency. */
     public void beginBatch() {
         ofThread().reader.begin(readFaults, Stopwatch.nanos());
@@ -135,6 +143,28 @@ public final class DiskReads {
     /** Ends a batch, whether or not it has succeeded. */
     public void endBatch() {
         ofThread().reader.end();
+    }
+
+    /** Runs a batch of lookups for commands, and counts each of them with an equal part of its duration. */
+    public <T> T ofPrefetch(int lookups, Supplier<T> batch) {
+        long begunNanos = Stopwatch.nanos();
+        Consumer<ReadMode> hook = faults;
+        for (int i = 0; hook != null && i < lookups; i++) {
+            hook.accept(ReadMode.PREFETCH);
+        }
+        inFlight.increment();
+        try {
+            return batch.get();
+        } finally {
+            inFlight.decrement();
+            long eachNanos = (Stopwatch.nanos() - begunNanos) / lookups;
+            for (int i = 0; i < lookups; i++) {
+                record(eachNanos);
+            }
+            if (eachNanos >= MIN_UNCACHED_NANOS) {
+                readFaults.returned(Stopwatch.nanos());
+            }
+        }
     }
 
     /** Ends a read, whether or not it has succeeded. */

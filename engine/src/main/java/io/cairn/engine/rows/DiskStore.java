@@ -22,11 +22,27 @@ public interface DiskStore extends RowStore {
     /** Whether {@link #load} would save a command a lookup in the files. It does no I/O. */
     boolean isCold(WantedKey key);
 
-    /** Loads sorted keys into the row cache, and returns the size of their rows. This is only a hint. */
+    /** Whether the key is known to be absent, or is cached as far as it is wanted and has no rows of its own. */
+    boolean isInMemory(WantedKey key);
+
+    /** Loads a key into the row cache, or returns false if that may need the disk. */
+    boolean loadWithoutWaiting(WantedKey key);
+
+    /** Loads keys into the row cache, and returns the size of their rows. This is only a hint. */
     long load(List<WantedKey> keys);
 
     /** Returns whether the value row of the key with this hash was recently read from the files, and forgets that. It can err. */
     boolean takeValueRead(int hash);
+
+    /**
+     * Takes one step of the scan after which a long value is read without its head, and returns whether another is due.
+     * One thread calls this, each time after it has made sure that no batch with an {@linkplain #assumesHead assumed head}
+     * is in progress.
+     */
+    boolean scanValues();
+
+    /** Announces a write that has not read the head of its key. If it errs, it leaves a value row without a head. */
+    void assumesHead();
 
     /** The size to which the row cache can grow at present. */
     long rowCacheCapacityBytes();

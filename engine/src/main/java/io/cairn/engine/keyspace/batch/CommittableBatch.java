@@ -532,6 +532,9 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 || (current().store() instanceof DiskStore disk && disk.provesAbsent(hash, namespace, key))) {
             return false;
         }
+        if (current().store() instanceof DiskStore disk) {
+            disk.assumesHead();
+        }
         byte[] placeholder = stored.placeholder();
         metas.add(hash, db, namespace, key, placeholder, false).isAssumed = true;
         accessed(hash, placeholder, mode.areWritesQuiet());

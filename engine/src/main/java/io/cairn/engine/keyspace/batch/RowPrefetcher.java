@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Loads rows into the caches before the commands that need them take their locks: read in parallel, execute in order.
  *
- * <p>A command does not declare its rows. They are found by a {@link DryRun}, which covers every data type and reads
+ * <p>A command {@linkplain DeclaredKeys declares} only its keys. Its other rows are found by a {@link DryRun}, which covers every data type and reads
  * that depend on each other, such as a sorted set's head, a member and the nodes of its rank index.
  *
  * <p>A prefetch is only a hint. It changes nothing but the caches, which reject a row that was written while it was
@@ -78,6 +78,11 @@ public final class RowPrefetcher {
         Keyspace keyspace = context.keyspace();
         int namespace = keyspace.state().namespace(db, key);
         return keyspace.store().peekPrefix(KeyHash.of(namespace, key), namespace, key, SplitRow.HEAD_MAX_BYTES);
+    }
+
+    /** Returns an empty set of keys to load. The store must {@linkplain #hasDisk have a disk}. */
+    public DeclaredKeys declaredKeys() {
+        return new DeclaredKeys(context.keyspace(), parallel);
     }
 
     /** Whether the disk is as slow as a network volume. */

@@ -24,8 +24,8 @@ import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
 
 /**
- * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the gaps that
- * cursors skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
+ * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the current value
+ * rows, the gaps that cursors skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -35,6 +35,7 @@ final class FlushTarget implements WriteBuffer.Target {
 
     private final SstIngester files;
     private final KeyFilter keys;
+    private final ValueFirstReads valueFirst;
     private final CompactionPacer pacer;
     private final ManifestCopy manifestCopy;
     private final StateCopy stateCopy;
@@ -50,6 +51,7 @@ final class FlushTarget implements WriteBuffer.Target {
     FlushTarget(
             SstIngester files,
             KeyFilter keys,
+            ValueFirstReads valueFirst,
             CompactionPacer pacer,
             ManifestCopy manifestCopy,
             StateCopy stateCopy,
@@ -59,6 +61,7 @@ final class FlushTarget implements WriteBuffer.Target {
             ScoreBlockLoader scoreBlocks) {
         this.files = files;
         this.keys = keys;
+        this.valueFirst = valueFirst;
         this.pacer = pacer;
         this.manifestCopy = manifestCopy;
         this.stateCopy = stateCopy;
@@ -110,6 +113,7 @@ final class FlushTarget implements WriteBuffer.Target {
                 gaps(family).split(spill.puts(family));
             }
         }
+        valueFirst.flushed(memtable);
         pacer.flushed(memtable);
         scoreBlocks.flushed(memtable.table(Family.SCORES));
     }

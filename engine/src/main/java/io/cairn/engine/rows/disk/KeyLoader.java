@@ -2,6 +2,8 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WantedKey;
@@ -12,13 +14,12 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the meta rows of neighbouring keys into the row cache, with one MultiGet for their heads and one for their values.
- * Such keys share files, filters and index blocks, so this takes less than half the CPU time of single lookups.
+ * Loads the meta rows of several keys into the row cache, with one MultiGet for their heads and one for their values.
+ * That takes less CPU time than single lookups, and less than half for neighbouring keys, which share index blocks.
  *
  * <p>It follows the rules of {@link RowReader} for concurrent writes, but skips a key instead of reading it again. No key
  * is cached as absent, because MultiGet reports a failure in the same way.
@@ -33,12 +34,22 @@ final class KeyLoader {
     private final WriteBuffer buffer;
     private final StoredRows stored;
     private final RowCache metas;
+    private final RowReader reader;
+    private final ValueFirstReads valueFirst;
 
-    KeyLoader(RocksDatabase database, WriteBuffer buffer, StoredRows stored, RowCache metas) {
+    KeyLoader(
+            RocksDatabase database,
+            WriteBuffer buffer,
+            StoredRows stored,
+            RowCache metas,
+            RowReader reader,
+            ValueFirstReads valueFirst) {
         this.database = database;
         this.buffer = buffer;
         this.stored = stored;
         this.metas = metas;
+        this.reader = reader;
+        this.valueFirst = valueFirst;
     }
 
     /** Returns whether {@link #load} would read from RocksDB for this key. */
@@ -49,23 +60,55 @@ final class KeyLoader {
                 && !buffer.mayContainKey(hash);
     }
 
-    /** Caches the rows of sorted keys, and returns the number of bytes that it has found. */
+    /** Implements {@link io.cairn.engine.rows.DiskStore#isInMemory}. */
+    boolean isInMemory(WantedKey key) {
+        int hash = RowHash.of(key.namespace(), key.name());
+        byte[] cached = cachedHead(key, hash);
+        return cached == null
+                ? stored.provesAbsent(hash, key.namespace(), key.name())
+                : !SplitRow.isInRows(cached) && !(key.needsValue() && SplitRow.isHead(cached));
+    }
+
+    /**
+     * Caches the rows of keys, and returns the number of bytes that it has found. The last key of each batch is looked up
+     * alone, which samples the latency of the disk.
+     */
     long load(List<WantedKey> keys) {
+        long bytes = 0;
+        for (int from = 0; from < keys.size(); ) {
+            int last = Math.min(keys.size(), from + database.reads().batchLookups()) - 1;
+            bytes += from == last ? 0 : loadTogether(keys.subList(from, last));
+            byte[] row = reader.read(keys.get(last), ReadMode.PREFETCH);
+            bytes += row == null ? 0 : row.length;
+            from = last + 1;
+        }
+        return bytes;
+    }
+
+    private long loadTogether(List<WantedKey> keys) {
         long flushed = buffer.flushedFrame();
         List<Lookup> withoutHead = new ArrayList<>();
-        Map<Lookup, byte[]> heads = new LinkedHashMap<>(); // of the keys that lack their values
+        // The keys that lack their values, with null for those that need no head.
+        Map<Lookup, byte @Nullable []> heads = new LinkedHashMap<>();
         for (WantedKey key : keys) {
             int hash = RowHash.of(key.namespace(), key.name());
             Lookup lookup = new Lookup(key, hash, metas.stamp(hash));
             byte[] cached = cachedHead(key, hash);
             if (cached == null && !buffer.mayContainKey(hash)) {
-                withoutHead.add(lookup);
+                if (key.needsValue() && valueFirst.appliesTo(hash, key.namespace(), key.name())) {
+                    heads.put(lookup, null);
+                } else {
+                    withoutHead.add(lookup);
+                }
             } else if (cached != null && lacksValue(key, cached)) {
                 heads.put(lookup, cached);
             }
         }
         long headBytes = read(Family.META, withoutHead, (lookup, row) -> {
             buffer.foundInMeta(row);
+            if (lookup.key.needsValue()) {
+                valueFirst.lookedUpHead(lookup.key.name(), SplitRow.isHead(row));
+            }
             if (lacksValue(lookup.key, row)) {
                 heads.put(lookup, row);
             } else {
@@ -74,23 +117,20 @@ final class KeyLoader {
         });
         return headBytes
                 + read(Family.VALUES, List.copyOf(heads.keySet()), (lookup, value) -> {
-                    byte[] head = Objects.requireNonNull(heads.get(lookup));
-                    if (!buffer.mayContainKey(lookup.hash)
-                            && buffer.flushedFrame() == flushed
-                            && SplitRow.matches(head, value)) {
-                        metas.fillJoined(
-                                lookup.hash,
-                                lookup.key.namespace(),
-                                lookup.key.name(),
-                                head,
-                                SplitRow.join(head, value),
-                                lookup.stamp);
+                    byte[] head = heads.get(lookup);
+                    if (head == null) {
+                        valueFirst.foundValue(lookup.key.name());
+                        head = SplitRow.head(value);
+                    }
+                    if (reader.isUnchanged(lookup.hash, flushed) && SplitRow.matches(head, value)) {
+                        reader.join(lookup.hash, lookup.key.namespace(), lookup.key.name(), head, value, lookup.stamp);
                     }
                 });
     }
 
+    /** Returns {@link RowChanges#DELETED}, which is empty, for a key that is cached as absent. */
     private byte @Nullable [] cachedHead(WantedKey key, int hash) {
-        return metas.peekPrefix(hash, key.namespace(), key.name(), SplitRow.HEAD_MAX_BYTES);
+        return metas.peek(hash, key.namespace(), key.name(), SplitRow.HEAD_MAX_BYTES);
     }
 
     private static boolean lacksValue(WantedKey key, byte[] row) {

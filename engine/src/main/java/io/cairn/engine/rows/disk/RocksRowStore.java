@@ -19,6 +19,7 @@ import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WantedKey;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
@@ -99,6 +100,7 @@ public final class RocksRowStore implements DiskStore {
     private final StoredRows stored;
     private final StoreCaches caches;
     private final KeyFilterKeeper keyFilter;
+    private final ValueFirstReads valueFirst;
     private final RowReader reader;
     private final @Nullable KeyLoader loader;
     private final IdleCompactor idle;
@@ -121,9 +123,11 @@ public final class RocksRowStore implements DiskStore {
         // Before the write buffer exists, which may flush rows from the journal at once.
         keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
         this.compression = new CompressionStatistics(database, directory);
+        this.valueFirst = new ValueFirstReads(database);
         this.target = new FlushTarget(
                 files,
                 keys,
+                valueFirst,
                 pacer,
                 manifestCopy,
                 stateCopy,
@@ -137,9 +141,9 @@ public final class RocksRowStore implements DiskStore {
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
         this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
-        this.reader = new RowReader(database, buffer, stored, caches, options);
+        this.reader = new RowReader(database, buffer, stored, caches, valueFirst, options);
         RowCache metas = caches.of(Family.META);
-        this.loader = metas == null ? null : new KeyLoader(database, buffer, stored, metas);
+        this.loader = metas == null ? null : new KeyLoader(database, buffer, stored, metas, reader, valueFirst);
     }
 
     /**
@@ -234,17 +238,34 @@ public final class RocksRowStore implements DiskStore {
         return loader != null && loader.isCold(key);
     }
 
-    /** The first key is looked up alone, which samples the latency of the disk and the use of the block cache. */
+    @Override
+    public boolean isInMemory(WantedKey key) {
+        return loader != null && loader.isInMemory(key);
+    }
+
+    @Override
+    public boolean loadWithoutWaiting(WantedKey key) {
+        try {
+            reader.read(key, ReadMode.MEMORY);
+            return true;
+        } catch (WouldBlockException e) {
+            return false;
+        }
+    }
+
     @Override
     public long load(List<WantedKey> keys) {
-        long bytes = loader == null ? 0 : loader.load(keys.subList(1, keys.size()));
-        WantedKey first = keys.get(0); // last, because a large row ends a prefetch
+        return loader == null ? 0 : loader.load(keys);
+    }
 
-        int hash = RowHash.of(first.namespace(), first.name());
-        byte[] row = first.needsValue()
-                ? meta(hash, first.namespace(), first.name(), ReadMode.PREFETCH)
-                : head(hash, first.namespace(), first.name(), ReadMode.PREFETCH);
-        return bytes + (row == null ? 0 : row.length);
+    @Override
+    public boolean scanValues() {
+        return exceedsRowCache() && valueFirst.scan(this::flush);
+    }
+
+    @Override
+    public void assumesHead() {
+        valueFirst.forget();
     }
 
     @Override
@@ -654,6 +675,7 @@ public final class RocksRowStore implements DiskStore {
         idle.stats(stats);
         target.stats(stats);
         reader.stats(stats);
+        valueFirst.stats(stats);
         caches.stats(stats);
         keyFilter.stats(stats);
         return stats;

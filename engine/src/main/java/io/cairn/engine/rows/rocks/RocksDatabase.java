@@ -384,7 +384,13 @@ public final class RocksDatabase {
     /** Like {@link #getAll(Family, List)}, for rows that go to the row cache, on one of many threads. */
     public List<byte @Nullable []> prefetchAll(Family family, List<byte[]> keys) {
         BlockAdmission admission = admissions.get(family);
-        return getAll(family, keys, admission == null || admission.admits(), LargeRows.THRESHOLD_BYTES / 2);
+        List<byte @Nullable []> rows = reads.ofPrefetch(
+                keys.size(),
+                () -> getAll(family, keys, admission == null || admission.admits(), LargeRows.THRESHOLD_BYTES / 2));
+        for (int i = 0; admission != null && i < keys.size(); i++) {
+            admission.record(keys.get(i), rows.get(i));
+        }
+        return rows;
     }
 
     private List<byte @Nullable []> getAll(Family family, List<byte[]> keys, boolean fillsCache, long maxBytes) {

@@ -1,6 +1,8 @@
 package io.cairn.engine.rows.disk;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.ValueType;
@@ -19,6 +21,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Loading keys in batches never leaves an outdated row in the cache. */
@@ -59,6 +62,33 @@ class KeyLoaderTest {
                     loads.join();
                 }
                 store.flush();
+            }
+        }
+    }
+
+    @Test
+    void loadsOnlyWhatIsWantedAndReportsEachValueRead(@TempDir Path directory) {
+        List<WantedKey> keys = IntStream.range(0, 40)
+                .mapToObj(i -> new WantedKey(0, ByteText.bytes("k" + i), i % 2 == 0))
+                .toList();
+        Random random = new Random(1);
+        List<byte[]> rows;
+        try (RocksRowStore store = RocksRowStore.open(directory, RocksOptions.small())) {
+            rows = keys.stream()
+                    .map(key -> write(store, key.name(), null, random))
+                    .toList();
+            store.flush();
+        }
+        try (RocksRowStore store = RocksRowStore.open(directory, RocksOptions.small())) {
+            assertTrue(keys.stream().allMatch(store::isCold));
+            store.load(keys);
+            for (int i = 0; i < keys.size(); i++) {
+                WantedKey key = keys.get(i);
+                boolean isLong = SplitRow.isLong(rows.get(i));
+                assertTrue(store.isInMemory(key));
+                assertEquals(isLong && !key.needsValue(), store.isCold(new WantedKey(0, key.name(), true)));
+                // Without this, a primary would record no old row for its replicas.
+                assertEquals(isLong && key.needsValue(), store.takeValueRead(RowHash.of(0, key.name())));
             }
         }
     }

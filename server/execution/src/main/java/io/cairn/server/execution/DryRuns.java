@@ -48,24 +48,6 @@ final class DryRuns {
         return new DryRun(serialReads, batch -> handler.run(new Call(batch, db, args, null)));
     }
 
-    /**
-     * Returns the dry runs of pipelined commands, none of which changes the selected database. It omits those whose only
-     * key is cached with its value, except for the first command, which has left its event loop for some reason.
-     */
-    static List<DryRun> ofPipeline(RowPrefetcher prefetcher, int db, List<Request> requests) {
-        List<DryRun> runs = new ArrayList<>();
-        for (int i = 0; i < requests.size(); i++) {
-            Request request = requests.get(i);
-            byte[] key = onlyKey(request);
-            boolean isCached = i > 0 && key != null && prefetcher.isValueCached(db, key);
-            DryRun run = isCached ? null : of(request.entry(), db, request.args());
-            if (run != null) {
-                runs.add(run);
-            }
-        }
-        return runs;
-    }
-
     /** Returns the dry runs of the queued commands, each in the database that is selected at that point. */
     static List<DryRun> of(int firstDb, Transaction transaction, int databases) {
         List<DryRun> runs = new ArrayList<>();
@@ -97,7 +79,7 @@ final class DryRuns {
         return only > 0 && only < request.args().length ? request.args()[only] : null;
     }
 
-    private static boolean accessesOnlyKeys(CommandTable.Entry entry) {
+    static boolean accessesOnlyKeys(CommandTable.Entry entry) {
         return (entry.isPlain() || (entry.is(Flag.BLOCKING) && entry.onlyKey() != 0))
                 && !entry.is(Flag.REMOTE)
                 && !entry.is(Flag.RUNS_SCRIPT);

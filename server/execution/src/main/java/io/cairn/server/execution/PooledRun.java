@@ -48,9 +48,6 @@ final class PooledRun implements Recipient {
     /** A script reveals its commands one at a time, and each attempt repeats the earlier ones. */
     private static final int MAX_SCRIPT_PREFETCHES = 4;
 
-    /** On a fast disk, other threads would save this many commands of a pipeline less time than waking them costs. */
-    private static final int FEW_COLD_COMMANDS = 4;
-
     private static final String BUSY =
             "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
 
@@ -191,13 +188,9 @@ final class PooledRun implements Recipient {
     private boolean prefetchPipeline(Requirements requirements, boolean isDiskBusy) {
         boolean loadsFirst = requests.stream().anyMatch(request -> requirements.mayChange(request.entry()))
                 || (mayReturn && DryRuns.isOnCollectionInRows(prefetcher, session.db(), requests.get(0)));
-        if (isDiskBusy && !loadsFirst) {
-            return false;
-        }
-        List<DryRun> runs = DryRuns.ofPipeline(prefetcher, session.db(), requests);
-        boolean isSequential = isDiskBusy || (runs.size() <= FEW_COLD_COMMANDS && !prefetcher.isDiskSlow());
-        boolean isLoaded = isSequential ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
-        return isLoaded && loadsFirst;
+        RequestLoader loader = new RequestLoader(prefetcher, session.db(), requests, isDiskBusy);
+        loader.loadKeys();
+        return (loadsFirst || !isDiskBusy) && loader.loadRest() && loadsFirst;
     }
 
     /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */
@@ -213,9 +206,15 @@ final class PooledRun implements Recipient {
             isComplete = true;
         } else {
             DryRun run = DryRuns.of(request.entry(), session.db(), request.args());
-            isComplete = run != null && prefetcher.load(run);
+            isComplete = run != null && (prefetches == 0 ? load(request) : prefetcher.load(run));
         }
         prefetches = isComplete ? prefetches + 1 : Integer.MAX_VALUE;
+    }
+
+    private boolean load(Request request) {
+        RequestLoader loader = new RequestLoader(prefetcher, session.db(), List.of(request), true);
+        loader.loadKeys();
+        return loader.loadRest();
     }
 
     /** Whether the request may be rolled back once more because of a cache miss. */

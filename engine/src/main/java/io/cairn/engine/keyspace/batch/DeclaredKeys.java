@@ -1,0 +1,66 @@
+package io.cairn.engine.keyspace.batch;
+
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.WantedKey;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Loads the keys that some commands declare, without running the commands. Only those whose keys turn out to have rows of
+ * their own still need a {@link DryRun}. Like every prefetch, this is only a hint.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+public final class DeclaredKeys {
+    private final Keyspace keyspace;
+    private final DiskStore store;
+    private final ParallelReads parallel;
+    private final List<WantedKey> cold = new ArrayList<>();
+
+    DeclaredKeys(Keyspace keyspace, ParallelReads parallel) {
+        this.keyspace = keyspace;
+        this.store = keyspace.diskStore();
+        this.parallel = parallel;
+    }
+
+    /** Adds a key, and returns it for {@link #isInMemory}. */
+    public WantedKey add(int db, byte[] name, boolean needsValue) {
+        WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
+        if (store.isCold(key)) {
+            cold.add(key);
+        }
+        return key;
+    }
+
+    /** The number of added keys that need a lookup. */
+    public int coldCount() {
+        return cold.size();
+    }
+
+    /** Loads the keys together on this thread, which takes the least CPU time, but reads one block after another. */
+    public void loadTogether() {
+        if (!cold.isEmpty()) {
+            new Prefetch(() -> store.load(cold)).run();
+        }
+    }
+
+    /** Loads the keys in parallel. Those in the block cache wake no other thread. */
+    public void loadInParallel() {
+        List<Runnable> reads = new ArrayList<>();
+        for (WantedKey key : cold) {
+            new Prefetch(() -> {
+                        if (!store.loadWithoutWaiting(key)) {
+                            reads.add(() -> store.load(List.of(key)));
+                        }
+                    })
+                    .run();
+        }
+        parallel.run(reads);
+    }
+
+    /** Whether memory has all that a command can need of this key. */
+    public boolean isInMemory(WantedKey key) {
+        return store.isInMemory(key);
+    }
+}

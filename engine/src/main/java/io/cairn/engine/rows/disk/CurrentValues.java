@@ -1,0 +1,136 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.Spill;
+import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLongArray;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The keys whose value row in RocksDB is known to have the same header as their head. A command such as EXPIRE writes
+ * only the head, which leaves an outdated expiry time in the value row.
+ *
+ * <ul>
+ *   <li>A new instance contains no key, and nothing is saved.
+ *   <li>A scan compares the two rows in key order. It adds the keys that it has passed, except those whose rows differ.
+ *   <li>Each flush excludes the keys for which it has only a head, before they leave the write buffer.
+ *   <li>Keys are excluded for good, and by their hash, so a collision costs another key a lookup.
+ * </ul>
+ *
+ * <p>The scan needs no snapshot: a flush that it sees in part has written both rows of a key, or excludes that key.
+ *
+ * <p><i>Thread-safe.</i> Only one thread scans.
+ */
+final class CurrentValues {
+    /** Beyond this many short keys between two long ones, a seek is cheaper than further steps. */
+    private static final int MAX_STEPS = 16;
+
+    private final AtomicLongArray excluded;
+    private final int bits;
+    private final AtomicInteger excludedBits = new AtomicInteger();
+
+    /** The first full key that the scan has not passed, or null once it has ended. */
+    private volatile byte @Nullable [] unscanned = new byte[0];
+
+    CurrentValues(int heapBytes) {
+        excluded = new AtomicLongArray(heapBytes / Long.BYTES);
+        bits = excluded.length() * Long.SIZE;
+    }
+
+    /** Whether the key's value row is current if it exists. The caller must first have missed the key in the write buffer. */
+    boolean contains(int hash, int namespace, byte[] key) {
+        byte[] end = unscanned; // read first, because the scan excludes a key before it passes it
+        int bit = Math.floorMod(hash, bits);
+        return (end == null || Arrays.compareUnsigned(MetaKey.of(namespace, key), end) < 0)
+                && (excluded.get(bit / Long.SIZE) & 1L << bit) == 0;
+    }
+
+    boolean isScanned() {
+        return unscanned == null;
+    }
+
+    boolean excludesMost() {
+        return excludedBits.get() > bits / 2;
+    }
+
+    private void exclude(byte[] fullKey) {
+        int bit = Math.floorMod(RowHash.of(MetaKey.namespace(fullKey), MetaKey.name(fullKey)), bits);
+        if ((excluded.getAndAccumulate(bit / Long.SIZE, 1L << bit, (word, mask) -> word | mask) & 1L << bit) == 0) {
+            excludedBits.incrementAndGet();
+        }
+    }
+
+    /** Accounts for a memtable that RocksDB has received, and that is still part of the write buffer. */
+    void flushed(Memtable memtable) {
+        excludeLoneHeads(
+                memtable.table(Family.META).sorted(List.of()),
+                memtable.table(Family.VALUES).sorted(List.of()));
+        Spill spill = memtable.spill();
+        if (spill != null) {
+            try (RowCursor metas = spill.cursor(Family.META);
+                    RowCursor values = spill.cursor(Family.VALUES)) {
+                excludeLoneHeads(metas, values);
+            }
+        }
+    }
+
+    private void excludeLoneHeads(RowCursor metas, RowCursor values) {
+        values.seekToFirst();
+        for (metas.seekToFirst(); metas.valid(); metas.next()) {
+            if (metas.valueBytes() <= SplitRow.HEAD_MAX_BYTES && SplitRow.isHead(metas.value())) {
+                excludeUnlessAlike(metas.key(), metas, values);
+            }
+        }
+    }
+
+    /** Continues the scan over about this many bytes of value rows. */
+    void scan(RocksDatabase database, long maxBytes) {
+        byte[] from = unscanned;
+        if (from == null) {
+            return;
+        }
+        try (RowCursor metas = database.cursor(Family.META, from, null, ReadMode.DISK_ONCE);
+                RowCursor values = database.cursor(Family.VALUES, from, null, ReadMode.DISK_ONCE)) {
+            metas.seekToFirst();
+            values.seekToFirst();
+            for (long bytes = 0; values.valid() && bytes < maxBytes; values.next()) {
+                excludeUnlessAlike(values.key(), metas, values);
+                bytes += (long) values.key().length + values.valueBytes();
+            }
+            unscanned = values.valid() ? values.key() : null;
+        }
+    }
+
+    private void excludeUnlessAlike(byte[] key, RowCursor metas, RowCursor values) {
+        byte[] head = advance(metas, key);
+        byte[] value = advance(values, key);
+        if (value == null || !SplitRow.isLong(value) || !Arrays.equals(head, SplitRow.head(value))) {
+            exclude(key);
+        }
+    }
+
+    /** Moves a cursor forward to a key, and returns its row if it has one. */
+    private static byte @Nullable [] advance(RowCursor rows, byte[] key) {
+        for (int steps = 0; rows.valid(); steps++) {
+            int order = Arrays.compareUnsigned(rows.key(), key);
+            if (order >= 0) {
+                return order == 0 ? rows.value() : null;
+            }
+            if (steps < MAX_STEPS) {
+                rows.next();
+            } else {
+                rows.seek(key);
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,134 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.platform.Switch;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which cold keys are looked up in VALUES alone, instead of in META and then in VALUES. That is correct for the
+ * {@link CurrentValues}, and worthwhile if the key probably has a long value.
+ *
+ * <p>Cold reads of long values pay for the scan that finds those keys, each with about the cost of one lookup. A store
+ * without such reads is therefore never scanned.
+ *
+ * <p><i>Thread-safe.</i> Only one thread calls {@link #scan}.
+ */
+final class ValueFirstReads {
+    /** Each step of the scan seeks in all files of level 0. */
+    private static final long MIN_STEP_BYTES = 8 << 20;
+
+    /** A step cannot be cancelled, so it must not delay a shutdown for long. */
+    private static final long MAX_STEP_BYTES = 64 << 20;
+
+    /** The excluded keys take this part of the size of a memtable, which follows the heap. */
+    private static final int MEMTABLE_PART = 32;
+
+    /** Keys that begin with the same bytes usually have values of similar length. */
+    private static final int PREFIX_BYTES = 4;
+
+    private static final int PREFIX_GROUPS = 61;
+
+    /** Once most keys are excluded, the next scan waits for the credit of this many. */
+    private static final int PAUSED_SCANS = 8;
+
+    private final RocksDatabase database;
+    private final RecentShare[] longShares =
+            Stream.generate(RecentShare::new).limit(PREFIX_GROUPS).toArray(RecentShare[]::new);
+    private final LongAdder longReads = new LongAdder();
+    private final LongAdder savedLookups = new LongAdder();
+    private volatile @Nullable CurrentValues current;
+
+    // Confined to the scanning thread.
+    private long creditBytes;
+    private boolean needsFlush;
+
+    ValueFirstReads(RocksDatabase database) {
+        this.database = database;
+    }
+
+    /** Whether to begin with the value row of a key, which the caller has just missed in the write buffer. */
+    boolean appliesTo(int hash, int namespace, byte[] key) {
+        CurrentValues known = current;
+        return known != null
+                && longShare(key).reaches(Switch.VALUE_FIRST_PERCENT.value())
+                && known.contains(hash, namespace, key);
+    }
+
+    /** Records that a key was found in VALUES alone. */
+    void foundValue(byte[] key) {
+        savedLookups.increment();
+        lookedUpHead(key, true);
+    }
+
+    /** Records that a key whose value is needed was looked up in META. */
+    void lookedUpHead(byte[] key, boolean hasValueRow) {
+        longShare(key).record(hasValueRow);
+        if (hasValueRow) {
+            longReads.increment();
+        }
+    }
+
+    private RecentShare longShare(byte[] key) {
+        int prefix = 0;
+        for (int i = 0; i < Math.min(key.length, PREFIX_BYTES); i++) {
+            prefix = prefix << Byte.SIZE | (key[i] & 0xFF);
+        }
+        return longShares[Math.floorMod(prefix, PREFIX_GROUPS)];
+    }
+
+    /** See {@link CurrentValues#flushed}. A scan that begins after this call finds the memtable's rows in RocksDB. */
+    void flushed(Memtable memtable) {
+        CurrentValues known = current;
+        if (known != null) {
+            known.flushed(memtable);
+        }
+    }
+
+    /** Makes all reads begin with the head again. */
+    void forget() {
+        if (current != null) {
+            current = null;
+        }
+    }
+
+    /**
+     * Implements {@link io.cairn.engine.rows.DiskStore#scanValues}. The first step only publishes an empty set. By the
+     * second, each write with an assumed head has either discarded that set, or is committed and gets flushed.
+     */
+    boolean scan(Runnable flush) {
+        creditBytes =
+                Math.min(MAX_STEP_BYTES, creditBytes + longReads.sumThenReset() * Switch.VALUE_SCAN_BYTES.value());
+        CurrentValues known = current;
+        if (known != null && known.excludesMost()) {
+            forget();
+            creditBytes = -PAUSED_SCANS * database.fileBytes(Family.VALUES);
+        }
+        if (creditBytes < MIN_STEP_BYTES
+                || (known != null && known.isScanned())
+                || !database.corruption().files().isEmpty()) {
+            return false;
+        }
+        if (known == null) {
+            current = new CurrentValues((int) (database.tuning().options().writeBufferBytes() / MEMTABLE_PART));
+            needsFlush = true;
+        } else if (needsFlush) {
+            flush.run();
+            needsFlush = false;
+        } else {
+            long bytes = creditBytes;
+            creditBytes = 0;
+            known.scan(database, bytes);
+            return false; // a step per second is at most half of what a small cloud volume can read
+        }
+        return true;
+    }
+
+    void stats(Map<String, Long> stats) {
+        stats.put("value_first_reads", savedLookups.sum());
+    }
+}

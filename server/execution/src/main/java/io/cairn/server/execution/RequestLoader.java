@@ -1,0 +1,99 @@
+package io.cairn.server.execution;
+
+import io.cairn.engine.keyspace.batch.DeclaredKeys;
+import io.cairn.engine.keyspace.batch.DryRun;
+import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.rows.WantedKey;
+import io.cairn.platform.Switch;
+import io.cairn.server.command.Command;
+import io.cairn.server.command.Flag;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Loads the rows of a client's consecutive requests, none of which changes the selected database: first the keys that
+ * they declare, and then by dry runs whatever else they need.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class RequestLoader {
+    /** On a fast disk, other threads would save this many reads less time than waking them costs. */
+    private static final int FEW_READS = 4;
+
+    /** A longer command with several keys is left to its dry run, which bounds the rows that it loads. */
+    private static final int MAX_ARGUMENTS = 256;
+
+    private final RowPrefetcher prefetcher;
+    private final int db;
+    private final List<Request> requests;
+    private final boolean isDiskBusy;
+    private final DeclaredKeys keys;
+
+    /** The keys of each request, or none if it needs a dry run in any case. */
+    private final List<List<WantedKey>> declared = new ArrayList<>();
+
+    /** @param isDiskBusy whether other connections keep enough reads in flight */
+    RequestLoader(RowPrefetcher prefetcher, int db, List<Request> requests, boolean isDiskBusy) {
+        this.prefetcher = prefetcher;
+        this.db = db;
+        this.requests = requests;
+        this.isDiskBusy = isDiskBusy;
+        this.keys = prefetcher.declaredKeys();
+    }
+
+    /** Loads the declared keys. A command with many of them reads in parallel even if the disk is busy. */
+    void loadKeys() {
+        for (Request request : requests) {
+            List<WantedKey> own = declare(request);
+            // Without a cold key, the first request has left its event loop for something else.
+            declared.add(declared.isEmpty() && keys.coldCount() == 0 ? List.of() : own);
+        }
+        if (areFew(keys.coldCount()) || (isDiskBusy && keys.coldCount() <= requests.size())) {
+            keys.loadTogether();
+        } else {
+            keys.loadInParallel();
+        }
+    }
+
+    /** Any other write with several keys, such as RENAME, needs the values of only some. */
+    private List<WantedKey> declare(Request request) {
+        Command command = request.entry().command();
+        byte[][] args = request.args();
+        boolean needsValues = !command.headsOnly().test(args);
+        boolean areKnown = request.entry().onlyKey() > 0
+                || (command.otherKeys() == null
+                        && args.length <= MAX_ARGUMENTS
+                        && (!needsValues || command.is(Flag.READONLY)));
+        List<WantedKey> own = new ArrayList<>(1);
+        if (areKnown && DryRuns.accessesOnlyKeys(request.entry()) && Switch.DECLARED_KEYS.isOn()) {
+            command.eachKey(db, args, (name, ofDb) -> own.add(keys.add(ofDb, name, needsValues)));
+        }
+        return own;
+    }
+
+    /** Loads what is still missing after {@link #loadKeys}. Returns false if it is too much, or unpredictable. */
+    boolean loadRest() {
+        List<DryRun> runs = new ArrayList<>();
+        for (int i = 0; i < requests.size(); i++) {
+            Request request = requests.get(i);
+            DryRun run = areInMemory(declared.get(i)) ? null : DryRuns.of(request.entry(), db, request.args());
+            if (run != null) {
+                runs.add(run);
+            }
+        }
+        return isDiskBusy || areFew(runs.size()) ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
+    }
+
+    private boolean areInMemory(List<WantedKey> own) {
+        for (WantedKey key : own) {
+            if (!keys.isInMemory(key)) {
+                return false;
+            }
+        }
+        return !own.isEmpty();
+    }
+
+    private boolean areFew(int reads) {
+        return reads <= (prefetcher.isDiskSlow() ? 1 : FEW_READS);
+    }
+}
