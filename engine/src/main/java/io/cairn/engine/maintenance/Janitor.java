@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *       second, or when a key expires.
  *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
  *   <li>{@code wal-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
+ *   <li>{@code level0-merge} merges the small SST files of recent flushes.
  *   <li>{@code value-scan} finds the long values that can be read without their heads.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
@@ -98,7 +99,8 @@ public final class Janitor {
         others = List.of(
                 retaining,
                 deletions,
-                new Task("garbage", () -> IDLE_MILLIS, context, this::collect));
+                new Task("garbage", () -> IDLE_MILLIS, context, this::collect),
+                new Task("level0-merge", () -> IDLE_MILLIS, context, this::mergeFlushedFiles));
         Task scans = new Task("value-scan", () -> IDLE_MILLIS, context, this::scanValues);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
@@ -293,6 +295,14 @@ public final class Janitor {
             if (closed || (done >= MIN_STEPS && Stopwatch.nanos() - until >= 0)) {
                 return true;
             }
+        }
+        return false;
+    }
+
+    private boolean mergeFlushedFiles() {
+        Keyspace keyspace = context.keyspace();
+        if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null) {
+            disk.mergeFlushedFiles(space.spareBytes());
         }
         return false;
     }

@@ -142,6 +142,9 @@ public interface DiskStore extends RowStore {
      */
     void reclaimDeleted(long nowMillis, LongSupplier spareBytes);
 
+    /** Merges the small files of recent flushes, if the given disk space allows it. One thread calls this after writes. */
+    void mergeFlushedFiles(long spareBytes);
+
     /**
      * Reports the usable disk space, so that background compactions can be sized to fit. One thread calls this at least
      * once per second.

@@ -29,6 +29,7 @@ import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.CopySize;
+import io.cairn.engine.rows.rocks.Level0Merger;
 import io.cairn.engine.rows.rocks.ManifestCopy;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -93,6 +94,7 @@ public final class RocksRowStore implements DiskStore {
     private final PendingCacheUpdates cacheUpdates = new PendingCacheUpdates(writing);
     private final SstIngester files;
     private final CompactionPacer pacer;
+    private final Level0Merger level0;
     private final ManifestCopy manifestCopy;
     private final BackgroundErrors backgroundErrors;
     private final FlushTarget target;
@@ -116,6 +118,7 @@ public final class RocksRowStore implements DiskStore {
         this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
         this.pacer = new CompactionPacer(database);
+        this.level0 = new Level0Merger(database, writer);
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
@@ -565,6 +568,11 @@ public final class RocksRowStore implements DiskStore {
         caches.maintain(nowMillis);
         writer.adjustBlobCollection();
         idle.runOnce(nowMillis, spareBytes);
+    }
+
+    @Override
+    public void mergeFlushedFiles(long spareBytes) {
+        level0.runOnce(spareBytes);
     }
 
     @Override

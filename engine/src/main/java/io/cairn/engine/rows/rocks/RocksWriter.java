@@ -262,14 +262,20 @@ public final class RocksWriter implements AutoCloseable {
      * @param usesZstd whether to compress with Zstandard instead of the algorithm of the level
      */
     public void rewrite(Family family, List<FamilyFiles.Sst> files, boolean usesZstd) {
-        List<String> names = files.stream().map(FamilyFiles.Sst::name).toList();
+        rewrite(
+                family,
+                files.stream().map(FamilyFiles.Sst::name).toList(),
+                files.get(0).level(),
+                usesZstd);
+    }
+
+    void rewrite(Family family, List<String> names, int level, boolean usesZstd) {
         database.work("rewrite files", db -> {
             try (CompactionOptions how = new CompactionOptions().setMaxSubcompactions(1)) {
                 how.setCompression(
                         usesZstd ? CompressionType.ZSTD_COMPRESSION : CompressionType.DISABLE_COMPRESSION_OPTION);
                 if (!compactionsCanceled && names.stream().allMatch(this::isIntact)) {
-                    db.compactFiles(
-                            how, database.handle(family), names, files.get(0).level(), 0, null);
+                    db.compactFiles(how, database.handle(family), names, level, 0, null);
                 }
             } catch (RocksDBException e) {
                 if (!RocksFailures.isDeclined(e)) {

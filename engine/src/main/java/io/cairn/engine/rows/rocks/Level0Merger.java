@@ -1,0 +1,88 @@
+package io.cairn.engine.rows.rocks;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.platform.Switch;
+import java.util.ArrayList;
+import java.util.List;
+import org.rocksdb.LevelMetaData;
+import org.rocksdb.SstFileMetaData;
+
+/**
+ * Merges the small files in level 0 of META and EXPIRES among themselves.
+ *
+ * <p>A memtable of long values has few heads and expiry entries. RocksDB compacts level 0 by the number of its files, so
+ * it would rewrite the whole base level for a dozen tiny ones, and lookups would check them all meanwhile. Files of
+ * similar size are therefore merged until they are as large as a memtable, or level 0 is worth its compaction.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Level0Merger {
+    private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES);
+    private static final int MIN_FILES = 3;
+
+    /** Level 0 is worth its compaction once it has this part of the size of the base level. */
+    private static final int BASE_PART = 3;
+
+    /** A merge cannot be cancelled, so it must not delay a shutdown for long. */
+    private static final long MAX_BYTES = 32 << 20;
+
+    private final RocksDatabase database;
+    private final RocksWriter writer;
+
+    public Level0Merger(RocksDatabase database, RocksWriter writer) {
+        this.database = database;
+        this.writer = writer;
+    }
+
+    /** Runs the merges that are due and fit into the given disk space, on the calling thread. */
+    public void runOnce(long spareBytes) {
+        long maxBytes = Math.min(Math.min(MAX_BYTES, database.tuning().options().writeBufferBytes()), spareBytes / 2);
+        for (Family family : FAMILIES) {
+            if (database.compactsAutomatically(family) && database.level0Files(family) >= MIN_FILES) {
+                List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
+                if (names.size() >= MIN_FILES) {
+                    writer.rewrite(family, names, 0, false);
+                }
+            }
+        }
+    }
+
+    /** Returns the files that may be merged, newest first. */
+    private List<SstFileMetaData> candidates(Family family) {
+        List<LevelMetaData> levels = new ArrayList<>();
+        database.work(
+                "list its files",
+                db -> levels.addAll(
+                        db.getColumnFamilyMetaData(database.handle(family)).levels()));
+        long baseBytes = levels.stream()
+                .skip(1)
+                .mapToLong(LevelMetaData::size)
+                .filter(bytes -> bytes > 0)
+                .findFirst()
+                .orElse(0);
+        if (baseBytes < Switch.LEVEL_0_MERGE_BASE_BYTES.value()) {
+            return List.of();
+        }
+        List<SstFileMetaData> waiting = levels.get(0).files().stream()
+                .takeWhile(file -> !file.beingCompacted())
+                .toList();
+        boolean isWorthCompacting =
+                waiting.stream().mapToLong(SstFileMetaData::size).sum() > baseBytes / BASE_PART;
+        int keptFiles = isWorthCompacting ? database.targets(family).level0Files() : 0; // they trigger the compaction
+        return waiting.subList(0, Math.max(0, waiting.size() - keptFiles));
+    }
+
+    /** Takes files as long as each is hardly larger than all newer ones together, so a row is rewritten only a few times. */
+    private static List<String> newestOfSimilarSize(List<SstFileMetaData> files, long maxBytes) {
+        List<String> names = new ArrayList<>();
+        long bytes = 0;
+        for (SstFileMetaData file : files) {
+            if (bytes + file.size() > maxBytes || (bytes > 0 && file.size() > bytes + bytes / 4)) {
+                break;
+            }
+            names.add(FamilyFiles.name(file.fileName()));
+            bytes += file.size();
+        }
+        return names;
+    }
+}
