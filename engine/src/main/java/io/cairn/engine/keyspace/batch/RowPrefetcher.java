@@ -56,12 +56,7 @@ public final class RowPrefetcher {
         return prefix != null && MetaRow.inRows(prefix);
     }
 
-    /** Whether the key's meta row is cached and contains the whole value. This is much cheaper than a dry run. */
-    public boolean isValueCached(int db, byte[] key) {
-        return isCached(db, key, null);
-    }
-
-    /** Like {@link #isValueCached}, but also accepts a head for which the caller has the value. */
+    /** Whether the key's whole value is cached, or a head for which the caller has the value. A dry run costs far more. */
     public boolean isCached(int db, byte[] key, byte @Nullable [] head) {
         byte[] prefix = db >= 0 && db < context.keyspace().state().databases() ? cachedPrefix(db, key) : null;
         return prefix != null && !MetaRow.inRows(prefix) && (!SplitRow.isHead(prefix) || Arrays.equals(prefix, head));

@@ -9,6 +9,7 @@ import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.platform.time.Stopwatch;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,6 +34,9 @@ import org.jspecify.annotations.Nullable;
 final class CurrentValues {
     /** Beyond this many short keys between two long ones, a seek is cheaper than further steps. */
     private static final int MAX_STEPS = 16;
+
+    /** A shutdown waits for a step of the scan, in which each key may need a seek on a slow disk. */
+    private static final long MAX_SCAN_NANOS = 1_000_000_000;
 
     private final AtomicLongArray excluded;
     private final int bits;
@@ -92,21 +96,24 @@ final class CurrentValues {
         }
     }
 
-    /** Continues the scan over about this many bytes of value rows. */
-    void scan(RocksDatabase database, long maxBytes) {
+    /** Continues the scan over about this many bytes of value rows at most, and returns how many it has read. */
+    long scan(RocksDatabase database, long maxBytes) {
         byte[] from = unscanned;
         if (from == null) {
-            return;
+            return 0;
         }
         try (RowCursor metas = database.cursor(Family.META, from, null, ReadMode.DISK_ONCE);
                 RowCursor values = database.cursor(Family.VALUES, from, null, ReadMode.DISK_ONCE)) {
             metas.seekToFirst();
             values.seekToFirst();
-            for (long bytes = 0; values.valid() && bytes < maxBytes; values.next()) {
+            long endNanos = Stopwatch.nanos() + MAX_SCAN_NANOS;
+            long bytes = 0;
+            for (; values.valid() && bytes < maxBytes && Stopwatch.nanos() - endNanos < 0; values.next()) {
                 excludeUnlessAlike(values.key(), metas, values);
                 bytes += (long) values.key().length + values.valueBytes();
             }
             unscanned = values.valid() ? values.key() : null;
+            return bytes;
         }
     }
 

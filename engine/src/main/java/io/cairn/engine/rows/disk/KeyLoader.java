@@ -14,15 +14,17 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the meta rows of several keys into the row cache, with one MultiGet for their heads and one for their values.
  * That takes less CPU time than single lookups, and less than half for neighbouring keys, which share index blocks.
  *
- * <p>It follows the rules of {@link RowReader} for concurrent writes, but skips a key instead of reading it again. No key
- * is cached as absent, because MultiGet reports a failure in the same way.
+ * <p>It follows the rules of {@link RowReader} for concurrent writes, but skips a key instead of reading it again. A key
+ * that seems absent is looked up alone, because MultiGet reports a failure in the same way.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -88,44 +90,55 @@ final class KeyLoader {
     private long loadTogether(List<WantedKey> keys) {
         long flushed = buffer.flushedFrame();
         List<Lookup> withoutHead = new ArrayList<>();
-        // The keys that lack their values, with null for those that need no head.
-        Map<Lookup, byte @Nullable []> heads = new LinkedHashMap<>();
+        List<Lookup> valuesFirst = new ArrayList<>();
+        Map<Lookup, byte[]> heads = new LinkedHashMap<>(); // of the keys that lack their values
         for (WantedKey key : keys) {
             int hash = RowHash.of(key.namespace(), key.name());
             Lookup lookup = new Lookup(key, hash, metas.stamp(hash));
             byte[] cached = cachedHead(key, hash);
             if (cached == null && !buffer.mayContainKey(hash)) {
-                if (key.needsValue() && valueFirst.appliesTo(hash, key.namespace(), key.name())) {
-                    heads.put(lookup, null);
-                } else {
-                    withoutHead.add(lookup);
-                }
+                boolean isValueFirst = key.needsValue() && valueFirst.appliesTo(hash, key.namespace(), key.name());
+                (isValueFirst ? valuesFirst : withoutHead).add(lookup);
             } else if (cached != null && lacksValue(key, cached)) {
                 heads.put(lookup, cached);
             }
         }
-        long headBytes = read(Family.META, withoutHead, (lookup, row) -> {
+        long bytes = read(Family.VALUES, valuesFirst, withoutHead::add, (lookup, value) -> {
+            valueFirst.foundValue(lookup.key.name());
+            join(lookup, SplitRow.head(value), value, flushed);
+        });
+        List<Lookup> missing = new ArrayList<>();
+        bytes += read(Family.META, withoutHead, missing::add, (lookup, row) -> {
             buffer.foundInMeta(row);
-            if (lookup.key.needsValue()) {
-                valueFirst.lookedUpHead(lookup.key.name(), SplitRow.isHead(row));
-            }
+            lookedUpHead(lookup.key, row);
             if (lacksValue(lookup.key, row)) {
                 heads.put(lookup, row);
             } else {
                 metas.fill(lookup.hash, lookup.key.namespace(), lookup.key.name(), row, lookup.stamp);
             }
         });
-        return headBytes
-                + read(Family.VALUES, List.copyOf(heads.keySet()), (lookup, value) -> {
-                    byte[] head = heads.get(lookup);
-                    if (head == null) {
-                        valueFirst.foundValue(lookup.key.name());
-                        head = SplitRow.head(value);
-                    }
-                    if (reader.isUnchanged(lookup.hash, flushed) && SplitRow.matches(head, value)) {
-                        reader.join(lookup.hash, lookup.key.namespace(), lookup.key.name(), head, value, lookup.stamp);
-                    }
-                });
+        bytes += read(
+                Family.VALUES,
+                List.copyOf(heads.keySet()),
+                lookup -> {},
+                (lookup, value) -> join(lookup, Objects.requireNonNull(heads.get(lookup)), value, flushed));
+        for (Lookup lookup : missing) {
+            lookedUpHead(
+                    lookup.key, reader.head(lookup.hash, lookup.key.namespace(), lookup.key.name(), ReadMode.PREFETCH));
+        }
+        return bytes;
+    }
+
+    private void lookedUpHead(WantedKey key, byte @Nullable [] row) {
+        if (key.needsValue()) {
+            valueFirst.lookedUpHead(key.name(), row != null && SplitRow.isHead(row));
+        }
+    }
+
+    private void join(Lookup lookup, byte[] head, byte[] value, long flushedFrame) {
+        if (reader.isUnchanged(lookup.hash, flushedFrame) && SplitRow.matches(head, value)) {
+            reader.join(lookup.hash, lookup.key.namespace(), lookup.key.name(), head, value, lookup.stamp);
+        }
     }
 
     /** Returns {@link RowChanges#DELETED}, which is empty, for a key that is cached as absent. */
@@ -137,7 +150,7 @@ final class KeyLoader {
         return key.needsValue() && SplitRow.isHead(row) && SplitRow.payloadBytes(row) < RowCache.TOO_LONG;
     }
 
-    private long read(Family family, List<Lookup> lookups, BiConsumer<Lookup, byte[]> found) {
+    private long read(Family family, List<Lookup> lookups, Consumer<Lookup> missing, BiConsumer<Lookup, byte[]> found) {
         List<byte[]> keys = lookups.stream()
                 .map(lookup -> MetaKey.of(lookup.key.namespace(), lookup.key.name()))
                 .toList();
@@ -148,6 +161,8 @@ final class KeyLoader {
             if (row != null) {
                 bytes += (long) keys.get(i).length + row.length;
                 found.accept(lookups.get(i), row);
+            } else {
+                missing.accept(lookups.get(i));
             }
         }
         return bytes;

@@ -588,7 +588,7 @@ public final class RocksRowStore implements DiskStore {
     public void compact() {
         try {
             flush();
-            writer.compactAll();
+            pacer.urgently(writer::compactAll);
         } catch (StorageException e) {
             if (!database.isClosed()) { // closing cancels the compaction
                 throw e;

@@ -1,6 +1,9 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.Switch;
@@ -22,7 +25,7 @@ final class ValueFirstReads {
     /** Each step of the scan seeks in all files of level 0. */
     private static final long MIN_STEP_BYTES = 8 << 20;
 
-    /** A step cannot be cancelled, so it must not delay a shutdown for long. */
+    /** There is about one step per second, which is half of what a small cloud volume can read. */
     private static final long MAX_STEP_BYTES = 64 << 20;
 
     /** The excluded keys take this part of the size of a memtable, which follows the heap. */
@@ -33,7 +36,7 @@ final class ValueFirstReads {
 
     private static final int PREFIX_GROUPS = 61;
 
-    /** Once most keys are excluded, the next scan waits for the credit of this many. */
+    /** Once most keys are excluded, the next scan begins after enough reads for this many scans. */
     private static final int PAUSED_SCANS = 8;
 
     private final RocksDatabase database;
@@ -57,6 +60,16 @@ final class ValueFirstReads {
         return known != null
                 && longShare(key).reaches(Switch.VALUE_FIRST_PERCENT.value())
                 && known.contains(hash, namespace, key);
+    }
+
+    /** Returns the value row of such a key, or null if the caller must begin with the head after all. */
+    byte @Nullable [] read(int namespace, byte[] key, ReadMode mode) {
+        try {
+            return database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
+        } catch (CorruptStoreException e) {
+            forget(); // the database has recorded the corruption, and the key may not need this block
+            return null;
+        }
     }
 
     /** Records that a key was found in VALUES alone. */
@@ -120,10 +133,8 @@ final class ValueFirstReads {
             flush.run();
             needsFlush = false;
         } else {
-            long bytes = creditBytes;
-            creditBytes = 0;
-            known.scan(database, bytes);
-            return false; // a step per second is at most half of what a small cloud volume can read
+            creditBytes -= known.scan(database, creditBytes);
+            return creditBytes >= MIN_STEP_BYTES;
         }
         return true;
     }

@@ -4,6 +4,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.platform.time.Stopwatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.RateLimiter;
 import org.rocksdb.Statistics;
 import org.rocksdb.TickerType;
@@ -61,6 +62,7 @@ public final class CompactionPacer {
     private final LevelSizer levels;
     private final Level0Limits level0;
     private final long memtableBytes;
+    private final AtomicInteger urgent = new AtomicInteger();
     private volatile double debt;
 
     // Guarded by this.
@@ -117,11 +119,9 @@ public final class CompactionPacer {
         debt = measured > 0 ? Math.max(measured, debt - RELIEF_PER_SECOND * seconds) : 0;
         database.work("change the rate limit", db -> {
             average(totalBytes, seconds);
+            long cpuRate = urgent.get() > 0 ? Long.MAX_VALUE : cpu.bytesPerSecond(debt);
             boolean yields = readsPerSecond >= CLIENT_READS_PER_SECOND && !isLifted;
-            limit(
-                    yields
-                            ? Math.min(compactionRate(debt, writtenPerSecond), cpu.bytesPerSecond(debt))
-                            : UNLIMITED_BYTES_PER_SECOND);
+            limit(yields ? Math.min(compactionRate(debt, writtenPerSecond), cpuRate) : UNLIMITED_BYTES_PER_SECOND);
         });
         return writeRate(debt, memtableBytes);
     }
@@ -147,6 +147,16 @@ public final class CompactionPacer {
         RateLimiter limiter = database.tuning().compactionLimiter();
         if (limiter != null) {
             limiter.setBytesPerSecond(bytesPerSecond);
+        }
+    }
+
+    /** Runs a compaction without the limit on CPU time, because writers wait for the space that it frees. */
+    public void urgently(Runnable compaction) {
+        urgent.incrementAndGet();
+        try {
+            compaction.run();
+        } finally {
+            urgent.decrementAndGet();
         }
     }
 

@@ -18,7 +18,7 @@ import org.rocksdb.SstFileMetaData;
  */
 public final class Level0Merger {
     private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES);
-    private static final int MIN_FILES = 3;
+    private static final int MIN_FLUSHES = 3;
 
     /** Level 0 is worth its compaction once it has this part of the size of the base level. */
     private static final int BASE_PART = 3;
@@ -38,9 +38,10 @@ public final class Level0Merger {
     public void runOnce(long spareBytes) {
         long maxBytes = Math.min(Math.min(MAX_BYTES, database.tuning().options().writeBufferBytes()), spareBytes / 2);
         for (Family family : FAMILIES) {
-            if (database.compactsAutomatically(family) && database.level0Files(family) >= MIN_FILES) {
+            int minFiles = MIN_FLUSHES * database.targets(family).filesPerFlush(); // those of one flush do not overlap
+            if (database.compactsAutomatically(family) && database.level0Files(family) >= minFiles) {
                 List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
-                if (names.size() >= MIN_FILES) {
+                if (names.size() >= minFiles) {
                     writer.rewrite(family, names, 0, false);
                 }
             }

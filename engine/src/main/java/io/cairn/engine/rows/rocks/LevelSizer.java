@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
  *
  * <p>A compaction of level 0 rewrites the base level, and one into the last level rewrites all that it overlaps. Both
  * cost less per new byte the more has accumulated above. VALUES can afford many files in level 0, because it is read only
- * for rows that exist, and by snapshots.
+ * for rows that probably exist, and by snapshots.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -91,7 +91,7 @@ public final class RocksTuning implements AutoCloseable {
     /** With fewer open files, the reads of a raised level 0 would keep closing and reopening its files. */
     private static final int SIZED_OPEN_FILES = 8 * LevelTargets.RAISED_FILES;
 
-    /** A limited compaction reads what it is granted for this period at once, which is at least half a megabyte. */
+    /** A limited compaction reads what it is granted for this period at once. */
     private static final long COMPACTION_REFILL_MICROS = 20_000;
 
     /** While blob files are being collected, RocksDB starts compactions until their share of garbage is below this. */
@@ -110,7 +110,7 @@ public final class RocksTuning implements AutoCloseable {
     /**
      * Where an external SST file is expected to be ingested, and how it is written.
      *
-     * @param isPartitioned whether its filter and its index are
+     * @param isPartitioned whether its filter and its index are divided into small blocks
      */
     record Placement(boolean isBottommost, boolean isCompressed, boolean isPartitioned) {
         static final Placement ABOVE_OTHER_FILES = new Placement(false, false, true);
@@ -247,11 +247,12 @@ public final class RocksTuning implements AutoCloseable {
     /**
      * Whether a flushed file needs a partitioned filter and index. Level 0 pins them anyway, so partitions only add a
      * search to each lookup. But a whole one is a single entry of the block cache, and must be a small part of its shard.
+     * A checkpoint pins nothing, and would read it again for each cursor over the rows of a collection.
      */
     boolean partitionsFlushed(Family family, long rows, long bytes, int keyBytes) {
         double filterBytes = rows * FLUSHED_BLOOM_BITS / Byte.SIZE;
         long indexBytes = Math.min(rows, bytes / blockBytes(family)) * keyBytes;
-        return !hasPointReads(family)
+        return !family.hasNamespace()
                 || !Switch.WHOLE_FILTERS.isOn()
                 || filterBytes + indexBytes
                         > (double) Math.min(MIN_SHARD_BYTES, options.blockCacheBytes()) / WHOLE_FILTER_PART;
@@ -431,7 +432,7 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "blob_garbage_collection_age_cutoff", 0.0); // raised on demand, see BlobCollection
             set(names, "blob_garbage_collection_force_threshold", BLOB_GARBAGE_MAX);
         }
-        // A value row is read only if it exists, so a filter in the last level would never save a read.
+        // A value row is read only if it probably exists, so a filter in the last level would rarely save a read.
         set(names, "optimize_filters_for_hits", family == Family.VALUES);
         // The filters and indexes of a deleted file would otherwise stay in the protected part of the cache.
         set(names, "uncache_aggressiveness", 300);

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.io.IOException;
@@ -162,16 +163,17 @@ class Level0FilesTest {
         for (int keyBytes : new int[] {4, 4, 2000}) {
             RowBatch batch = store.newBatch();
             for (int i = 0; i < 2000; i++) {
-                batch.put(Family.ROWS, ByteBuffer.allocate(keyBytes).putInt(i).array(), new byte[1000]);
+                byte[] name = ByteBuffer.allocate(keyBytes).putInt(i).array();
+                batch.putMeta(RowHash.of(0, name), 0, name, new byte[1000]);
             }
             store.write(batch);
             store.flush();
         }
-        List<LiveFileMetaData> newestFirst = files(Family.ROWS, true);
+        List<LiveFileMetaData> newestFirst = files(Family.META, true);
 
         assertTrue(indexPartitions(newestFirst.get(0)) > 0);
         assertEquals(0, indexPartitions(newestFirst.get(1)));
-        assertTrue(indexPartitions(files(Family.ROWS, false).get(0)) > 0);
+        assertTrue(indexPartitions(files(Family.META, false).get(0)) > 0);
         store.reclaimDeleted(0, () -> 0);
         assertEquals(0, store.stats().get("pending_conversion_files"));
     }

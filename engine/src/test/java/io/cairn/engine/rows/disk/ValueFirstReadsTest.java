@@ -4,6 +4,7 @@ import static io.cairn.engine.entry.ByteText.bytes;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
@@ -19,7 +20,11 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.WantedKey;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.testing.Seeded;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +35,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.rocksdb.LiveFileMetaData;
 
 /** A long value is read with one lookup, but never with an outdated expiry time. */
 class ValueFirstReadsTest {
@@ -170,6 +176,25 @@ class ValueFirstReadsTest {
 
         assertEquals(1, lookups(0));
         assertEquals(1, lookups(1));
+    }
+
+    @Test
+    void corruptValuesDoNotFailTheReadOfAKeyThatHasNone() throws IOException {
+        store.compact();
+        readAllAndScan();
+        for (LiveFileMetaData file : store.db().getLiveFilesMetaData()) {
+            if (Arrays.equals(file.columnFamilyName(), bytes(Family.VALUES.columnFamily()))) {
+                Files.write(
+                        Path.of(file.path() + file.fileName()),
+                        new byte[(int) file.size() / 2],
+                        StandardOpenOption.WRITE);
+            }
+        }
+        for (int key = 0; key < KEYS; key += 2) {
+            byte[] absent = bytes("even:" + key + "a");
+            assertNull(store.meta(RowHash.of(0, absent), 0, absent, ReadMode.DISK));
+        }
+        assertFalse(store.corruption().files().isEmpty());
     }
 
     @Seeded(runs = 2, longRuns = 50)

@@ -23,6 +23,9 @@ final class RequestLoader {
     /** A longer command with several keys is left to its dry run, which bounds the rows that it loads. */
     private static final int MAX_ARGUMENTS = 256;
 
+    /** No further request declares its keys once there are this many, because they could evict the first ones. */
+    private static final int MAX_KEYS = 64;
+
     private final RowPrefetcher prefetcher;
     private final int db;
     private final List<Request> requests;
@@ -43,19 +46,22 @@ final class RequestLoader {
 
     /** Loads the declared keys. A command with many of them reads in parallel even if the disk is busy. */
     void loadKeys() {
+        int maxPerRequest = 0;
         for (Request request : requests) {
-            List<WantedKey> own = declare(request);
+            int before = keys.coldCount();
+            List<WantedKey> own = before < MAX_KEYS ? declare(request) : List.of();
+            maxPerRequest = Math.max(maxPerRequest, keys.coldCount() - before);
             // Without a cold key, the first request has left its event loop for something else.
             declared.add(declared.isEmpty() && keys.coldCount() == 0 ? List.of() : own);
         }
-        if (areFew(keys.coldCount()) || (isDiskBusy && keys.coldCount() <= requests.size())) {
+        if (areFew(isDiskBusy ? maxPerRequest : keys.coldCount())) {
             keys.loadTogether();
         } else {
             keys.loadInParallel();
         }
     }
 
-    /** Any other write with several keys, such as RENAME, needs the values of only some. */
+    /** A write such as RENAME needs the values of only some of its keys, and is left to its dry run. */
     private List<WantedKey> declare(Request request) {
         Command command = request.entry().command();
         byte[][] args = request.args();

@@ -58,7 +58,7 @@ final class CacheWarmingIT {
     }
 
     private static boolean isCached(Node node, String key) {
-        return new RowPrefetcher(node.server().context()).isValueCached(DB, key.getBytes(StandardCharsets.US_ASCII));
+        return new RowPrefetcher(node.server().context()).isCached(DB, key.getBytes(StandardCharsets.US_ASCII), null);
     }
 
     /** Repeats a command, because any sample may be dropped. */
