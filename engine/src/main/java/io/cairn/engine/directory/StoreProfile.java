@@ -45,6 +45,7 @@ public final class StoreProfile {
         add("zset-max-listpack-entries", limits.zsetMaxListpackEntries());
         add("zset-max-listpack-value", limits.zsetMaxListpackValue());
         add("list-max-listpack-size", limits.listMaxListpackSize());
+        add("collection-max-packed-bytes", limits.collectionMaxPackedBytes());
         add("rocksdb-compression", options.rocks().compression());
         add("rocksdb-block-bytes", options.rocks().blockBytes());
         add(

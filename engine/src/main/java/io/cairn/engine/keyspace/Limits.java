@@ -7,6 +7,7 @@ package io.cairn.engine.keyspace;
  * {@code streamNodeMaxEntries} is the number of entries that approximate trimming removes together.
  * {@code streamIdmpDuration} (seconds) and {@code streamIdmpMaxsize} (per producer) limit how new streams track
  * idempotent messages, and {@code bloom} has the parameters of new Bloom filters.
+ * {@code collectionMaxPackedBytes} moves collections to rows earlier, without changing their encoding.
  *
  * <p><i>Immutable.</i>
  */
@@ -22,12 +23,14 @@ public record Limits(
         int streamNodeMaxEntries,
         int streamIdmpDuration,
         int streamIdmpMaxsize,
-        BloomDefaults bloom) {
+        BloomDefaults bloom,
+        int collectionMaxPackedBytes) {
+    private static final int PACKED_BYTES = 4096;
     private static final long STRING_MAX_BYTES = 512L << 20;
 
     /** The defaults of Redis 7.0. */
-    public static final Limits DEFAULT =
-            new Limits(512, 64, 512, 128, 64, -2, 3000, STRING_MAX_BYTES, 100, 100, 100, BloomDefaults.DEFAULT);
+    public static final Limits DEFAULT = new Limits(
+            512, 64, 512, 128, 64, -2, 3000, STRING_MAX_BYTES, 100, 100, 100, BloomDefaults.DEFAULT, PACKED_BYTES);
 
     /** Creates limits with the given collection thresholds and the defaults for HyperLogLogs, strings and streams. */
     public Limits(
@@ -49,7 +52,8 @@ public record Limits(
                 100,
                 100,
                 100,
-                BloomDefaults.DEFAULT);
+                BloomDefaults.DEFAULT,
+                PACKED_BYTES);
     }
 
     /** Returns a copy with a different {@code streamNodeMaxEntries}. */
@@ -66,6 +70,7 @@ public record Limits(
                 entries,
                 streamIdmpDuration,
                 streamIdmpMaxsize,
-                bloom);
+                bloom,
+                collectionMaxPackedBytes);
     }
 }

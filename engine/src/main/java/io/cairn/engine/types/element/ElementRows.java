@@ -2,6 +2,7 @@ package io.cairn.engine.types.element;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.rows.CollectionPart;
@@ -58,8 +59,10 @@ public final class ElementRows {
     private ElementRows() {}
 
     /** Returns the largest payload that stays packed in an encoding. */
-    public static int packedBytesMax(Encoding encoding) {
-        return encoding.isPackedBySize() ? PACKED_BY_SIZE_BYTES_MAX : PACKED_BYTES_MAX;
+    public static int packedBytesMax(Limits limits, Encoding encoding) {
+        return Math.min(
+                limits.collectionMaxPackedBytes(),
+                encoding.isPackedBySize() ? PACKED_BY_SIZE_BYTES_MAX : PACKED_BYTES_MAX);
     }
 
     /** The meta row of a collection in rows. */

@@ -2,6 +2,7 @@ package io.cairn.engine.types.element;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -154,9 +155,9 @@ public final class PackedScores {
     }
 
     /** Returns whether the member fits. Otherwise the set must move to rows. */
-    public boolean hasSpaceFor(byte[] member, Encoding encoding) {
+    public boolean hasSpaceFor(byte[] member, Limits limits, Encoding encoding) {
         long body = (long) starts[count] - starts[0] + SCORE_BYTES + Packed.elementBytes(member);
-        return Packed.varintBytes(count + 1) + body <= ElementRows.packedBytesMax(encoding);
+        return Packed.varintBytes(count + 1) + body <= ElementRows.packedBytesMax(limits, encoding);
     }
 
     /** Adds a member that is not yet in it. */

@@ -128,7 +128,7 @@ public final class HashEdit {
     }
 
     private boolean isTooLarge() {
-        return packed != null && packed.payloadBytes() > ElementRows.packedBytesMax(encoding);
+        return packed != null && packed.payloadBytes() > ElementRows.packedBytesMax(limits, encoding);
     }
 
     private boolean putPacked(PackedEdit small, byte[] field, byte[] value) {

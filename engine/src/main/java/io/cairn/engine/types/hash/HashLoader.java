@@ -72,7 +72,7 @@ final class HashLoader implements CollectionLoader {
         if (PackedFields.is(encoding)) {
             small.appendValue(PackedFields.element(fieldExpireAtMillis));
         }
-        if (small.payloadBytes() > ElementRows.packedBytesMax(encoding)) {
+        if (small.payloadBytes() > ElementRows.packedBytesMax(limits, encoding)) {
             if (encoding.isPackedBySize()) {
                 outgrow();
             } else {

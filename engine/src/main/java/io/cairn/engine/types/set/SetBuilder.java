@@ -94,7 +94,7 @@ final class SetBuilder {
         PackedEdit small = packed;
         if (small != null) {
             encoding = Sets.withMember(encoding, member);
-            if (Sets.fitsPacked(small, encoding, member)) {
+            if (Sets.fitsPacked(limits, small, encoding, member)) {
                 small.append(member);
                 return;
             }

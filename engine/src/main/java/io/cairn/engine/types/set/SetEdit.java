@@ -154,7 +154,7 @@ public final class SetEdit {
     /** Adds an absent member to the packed members, moving them to rows if it does not fit. */
     private void addPacked(PackedEdit small, byte[] member) {
         encoding = Sets.withMember(encoding, member);
-        if (Sets.fitsPacked(small, encoding, member)) {
+        if (Sets.fitsPacked(limits, small, encoding, member)) {
             small.append(member);
         } else {
             moveToRows(small);

@@ -1,6 +1,7 @@
 package io.cairn.engine.types.set;
 
 import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
@@ -138,8 +139,10 @@ public final class Sets {
     }
 
     /** Returns whether a set of strings may stay packed after adding a member, which gives it that encoding. */
-    static boolean fitsPacked(PackedEdit members, Encoding encoding, byte[] another) {
-        return members.count() < PACKED_MEMBERS_MAX
-                && Packed.elementBytes(another) < ElementRows.packedBytesMax(encoding) - members.payloadBytes();
+    static boolean fitsPacked(Limits limits, PackedEdit members, Encoding encoding, byte[] another) {
+        // Rows would lose the insertion order of short members, so no setting moves those earlier.
+        int maxBytes =
+                encoding.isPackedBySize() ? ElementRows.packedBytesMax(limits, encoding) : ElementRows.PACKED_BYTES_MAX;
+        return members.count() < PACKED_MEMBERS_MAX && Packed.elementBytes(another) < maxBytes - members.payloadBytes();
     }
 }

@@ -357,7 +357,7 @@ public final class SortedSetEdit {
     /** Returns whether a set may stay packed after adding a member. */
     static boolean fitsPacked(Limits limits, PackedScores members, boolean listpack, byte[] another) {
         return members.count() < limits.zsetMaxListpackEntries()
-                && members.hasSpaceFor(another, packedEncoding(listpack));
+                && members.hasSpaceFor(another, limits, packedEncoding(listpack));
     }
 
     private double stored(double score) {

@@ -86,7 +86,8 @@ final class ReplayableTest {
                 1 + random.nextInt(5),
                 1 + random.nextInt(200),
                 1 + random.nextInt(20),
-                BloomDefaults.DEFAULT);
+                BloomDefaults.DEFAULT,
+                1 << random.nextInt(13));
     }
 
     /** The digest of each key, without the idempotent messages that have expired by the given time. */

@@ -633,6 +633,13 @@ public final class Directives {
             .aliases("zset-max-ziplist-value")
             .shared()
             .doc("Maximum size of a member of a sorted set in the listpack encoding.");
+    public static final Directive PACKED_BYTES = ENCODINGS
+            .directive(Kind.MEMORY, "collection-max-packed-bytes", "4096")
+            .range(0, 4096)
+            .shared()
+            .doc(
+                    "Maximum size of a hash, a sorted set or a set of long members that is stored as one value. With a lower"
+                            + " limit, updates write fewer bytes and whole reads are slower. OBJECT ENCODING does not change.");
     public static final Directive STREAM_NODE_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "stream-node-max-entries", "100")
             .shared()

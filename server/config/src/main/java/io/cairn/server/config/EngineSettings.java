@@ -269,6 +269,7 @@ public final class EngineSettings {
             Directives.SET_INTSET,
             Directives.ZSET_ENTRIES,
             Directives.ZSET_VALUE,
+            Directives.PACKED_BYTES,
             Directives.LIST_SIZE,
             Directives.HLL_SPARSE,
             Directives.MAX_BULK,
@@ -362,7 +363,8 @@ public final class EngineSettings {
                 new BloomDefaults(
                         Double.parseDouble(configuration.text(Directives.BLOOM_RATE)),
                         number(Directives.BLOOM_CAPACITY),
-                        (int) number(Directives.BLOOM_EXPANSION)));
+                        (int) number(Directives.BLOOM_EXPANSION)),
+                configuration.count(Directives.PACKED_BYTES));
     }
 
     private static void sync(Engine engine, SyncPolicy policy) {

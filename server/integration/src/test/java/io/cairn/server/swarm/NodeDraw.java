@@ -37,6 +37,7 @@ record NodeDraw(List<String> options, List<String> directives) {
             draw(random, directives, "zset-max-listpack-entries", "0", "16", "128");
             draw(random, directives, "zset-max-listpack-value", "4", "64");
             draw(random, directives, "list-max-listpack-size", "-2", "-1", "5", "128");
+            draw(random, directives, "collection-max-packed-bytes", "0", "256", "4kb", "4kb");
         }
         return new NodeDraw(options, directives);
     }

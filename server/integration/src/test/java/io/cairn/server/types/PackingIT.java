@@ -1,7 +1,9 @@
 package io.cairn.server.types;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
@@ -61,6 +63,41 @@ final class PackingIT {
                 assertEquals("100", each.text("HGET", "hash", "n"));
                 assertEquals(LONG, each.text("HGET", "hash", "url"));
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 64})
+    void aLowerLimitKeepsCollectionsInRowsWithTheSameEncodingAndOrder(int limit) throws IOException {
+        try (RunningServer server = RunningServer.start();
+                RespClient client = new RespClient(server.port())) {
+            fill(client, "packed ");
+            client.succeed("CONFIG", "SET", "collection-max-packed-bytes", limit);
+            fill(client, "written ");
+            for (String name : List.of("short hash", "long hash", "short zset", "long zset", "short set", "long set")) {
+                String packed = "packed " + name;
+                byte[] payload = (byte[]) client.succeed("DUMP", packed);
+                client.succeed("RESTORE", "loaded " + name, 0, payload);
+                assertFalse(inRows(client, packed), packed);
+                for (String key : List.of("written " + name, "loaded " + name)) {
+                    assertEquals(!name.equals("short set"), inRows(client, key), key);
+                    assertEquals(
+                            client.text("OBJECT", "ENCODING", packed), client.text("OBJECT", "ENCODING", key), key);
+                    assertArrayEquals(payload, (byte[]) client.succeed("DUMP", key), key);
+                }
+            }
+            client.succeed("HSET", "packed short hash", "field 1", "changed");
+            assertTrue(inRows(client, "packed short hash"));
+        }
+    }
+
+    private static void fill(RespClient client, String prefix) throws IOException {
+        for (int i = 0; i < 20; i++) {
+            String name = prefix + (i % 2 == 0 ? "long" : "short");
+            String element = "x".repeat(i % 2 == 0 ? 100 : 10) + i;
+            client.succeed("HSET", name + " hash", "field " + i, element);
+            client.succeed("ZADD", name + " zset", i, element);
+            client.succeed("SADD", name + " set", element);
         }
     }
 
