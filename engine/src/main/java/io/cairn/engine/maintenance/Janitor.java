@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code level0-merge} merges the small SST files of recent flushes.
  *   <li>{@code value-scan} finds the long values that can be read without their heads.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
- *   <li>{@code idle-compaction} reclaims the space of deleted rows when there are too few writes to do so, and rewrites
+ *   <li>{@code idle-compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
  *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
  * </ul>

@@ -158,6 +158,9 @@ public interface DiskStore extends RowStore {
      */
     void compact();
 
+    /** The paced compaction of the whole store, whose work {@link #reclaimDeleted} does. */
+    ManualCompaction manualCompaction();
+
     /**
      * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait
      * for them.

@@ -138,12 +138,6 @@ public final class Memtable {
         return rows;
     }
 
-    /** See {@link WriteBuffer#deletions}. Only the writer may call this. */
-    long deletions(Family family, int rangeRows) {
-        long ranges = dropped.stream().filter(range -> range.family() == family).count();
-        return table(family).deletions() + ranges * rangeRows;
-    }
-
     /** The fill level, where 1 means that a flush is due. Only the writer may call this. */
     double fill() {
         return Math.max(

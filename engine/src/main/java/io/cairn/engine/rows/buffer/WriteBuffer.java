@@ -24,6 +24,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,6 +52,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class WriteBuffer {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBuffer.class);
+    private static final Family[] FAMILIES = Family.values();
     private static final long POLL_NANOS = 250_000_000;
     private static final long IDLE_POLL_NANOS = 1_000_000_000;
     private static final long JOURNAL_POLL_NANOS = 1_000_000;
@@ -117,6 +119,7 @@ public final class WriteBuffer {
     private volatile @Nullable StoreFullException fullDisk; // why the frozen memtable cannot be flushed
     private volatile boolean closed;
     private int unused; // keeps the touches from being optimized away
+    private final long[] changeCounts = new long[FAMILIES.length]; // guarded by adding
     private long lastFrame; // guarded by adding
     private long unsealedChanges; // guarded by adding
     private int outOfMemoryFailures; // consecutive out-of-memory failures, which may be temporary; guarded by flushing
@@ -270,11 +273,24 @@ public final class WriteBuffer {
         return addedBytes;
     }
 
-    /** About how many of RocksDB's rows the active memtable deletes, if each dropped range has {@code rangeRows}. */
-    public long deletions(Family family, int rangeRows) {
+    /** A counter that grows whenever rows of a column family may have changed. */
+    public long changes(Family family) {
         adding.lock();
         try {
-            return memtables.active.deletions(family, rangeRows);
+            return changeCounts[family.ordinal()];
+        } finally {
+            adding.unlock();
+        }
+    }
+
+    /** The ranges of a column family that the next flushes delete. */
+    public List<RowRange> dropped(Family family) {
+        adding.lock();
+        try {
+            return Stream.concat(Stream.of(memtables.active), Stream.ofNullable(memtables.frozen))
+                    .flatMap(memtable -> memtable.dropped().stream())
+                    .filter(range -> range.family() == family)
+                    .toList();
         } finally {
             adding.unlock();
         }
@@ -314,7 +330,7 @@ public final class WriteBuffer {
                 ? Table.LongRows.COMPLETE
                 : hasUnsplitRows ? Table.LongRows.HEADS : Table.LongRows.CHANGED_HEADS;
         if (batch.spill() == null) {
-            change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
+            change(memtable -> add(memtable, batch, inMeta), batch.size(), batch.bytes());
             return;
         }
         if (!flushing.isHeldByCurrentThread() || memtables.frozen != null) {
@@ -322,15 +338,24 @@ public final class WriteBuffer {
         }
         Memtable next = new Memtable(memtableBytes, memtables.active);
         whileAdding(() -> {
-            change(memtable -> memtable.add(batch, inMeta), batch.size(), batch.bytes());
+            change(memtable -> add(memtable, batch, inMeta), batch.size(), batch.bytes());
             freeze(next);
         });
         LockSupport.unpark(flusher);
     }
 
+    private void add(Memtable memtable, BatchRows batch, Table.LongRows inMeta) {
+        memtable.add(batch, inMeta);
+        for (Family family : FAMILIES) {
+            changeCounts[family.ordinal()] +=
+                    batch.spill() == null ? batch.of(family).size() : 1;
+        }
+    }
+
     /** Schedules ranges for deletion when the active memtable is flushed. */
     public void drop(List<RowRange> ranges) {
         change(memtable -> ranges.forEach(memtable::drop), ranges.size(), 0);
+        whileAdding(() -> ranges.forEach(range -> changeCounts[range.family().ordinal()]++));
     }
 
     @SuppressWarnings("NonAtomicVolatileUpdate") // written only under the lock

@@ -8,6 +8,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
+import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
@@ -105,7 +106,7 @@ public final class RocksRowStore implements DiskStore {
     private final ValueFirstReads valueFirst;
     private final RowReader reader;
     private final @Nullable KeyLoader loader;
-    private final IdleCompactor idle;
+    private final BackgroundCompactor compactor;
     private final TableSizes tables;
     private final CompressionStatistics compression;
     private final ReadPool readPool;
@@ -139,7 +140,7 @@ public final class RocksRowStore implements DiskStore {
                 cacheUpdates,
                 new ScoreBlockLoader(database, compression, readPool));
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
-        this.idle = new IdleCompactor(database, writer, buffer, options);
+        this.compactor = new BackgroundCompactor(database, writer, buffer, directory, options);
         this.tables = new TableSizes(directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
@@ -567,7 +568,7 @@ public final class RocksRowStore implements DiskStore {
         tables.update(database.fileBytes());
         caches.maintain(nowMillis);
         writer.adjustBlobCollection();
-        idle.runOnce(nowMillis, spareBytes);
+        compactor.runOnce(nowMillis, spareBytes);
     }
 
     @Override
@@ -594,6 +595,11 @@ public final class RocksRowStore implements DiskStore {
                 throw e;
             }
         }
+    }
+
+    @Override
+    public ManualCompaction manualCompaction() {
+        return compactor.manual();
     }
 
     @Override
@@ -680,7 +686,7 @@ public final class RocksRowStore implements DiskStore {
         tables.stats(stats);
         stats.put("max_open_files", (long) options.openFilesLimit());
         buffer.stats(stats);
-        idle.stats(stats);
+        compactor.stats(stats);
         target.stats(stats);
         reader.stats(stats);
         valueFirst.stats(stats);

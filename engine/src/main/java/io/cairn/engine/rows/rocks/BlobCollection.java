@@ -45,7 +45,7 @@ final class BlobCollection {
         double before = cutoffs.getOrDefault(family, 0.0);
         double share = before > 0 ? RocksTuning.BLOB_GARBAGE_MAX : START_SHARE;
         long bytes = database.property(family, "rocksdb.live-blob-file-size");
-        long garbage = database.property(family, "rocksdb.live-blob-file-garbage-size");
+        long garbage = database.blobGarbageBytes(family);
         boolean isDue = bytes > 0 && (forced > 0 || garbage >= share * bytes);
         double cutoff = isDue ? cutoff(bytes - garbage, usableBytes) : 0;
         if (cutoff == before) {

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.BiPredicate;
+import java.util.function.ObjIntConsumer;
 import java.util.zip.CRC32C;
 import org.rocksdb.CompressionType;
 
@@ -124,6 +125,29 @@ final class BlobFile {
         return true;
     }
 
+    /** Reports the key of each record that contains some of the given ascending offsets, and the number of those. */
+    static void keysAt(Path file, long[] offsets, ObjIntConsumer<byte[]> visitor) throws IOException {
+        long end = Files.size(file) - FOOTER_BYTES;
+        try (InputStream in = Files.newInputStream(file)) {
+            in.skipNBytes(HEADER_BYTES);
+            int next = 0;
+            for (long at = HEADER_BYTES; at < end && next < offsets.length; ) {
+                ByteBuffer header = read(in, RECORD_HEADER_BYTES);
+                require(isIntact(header, 24), "blob header fails its checksum", at);
+                byte[] key = in.readNBytes((int) header.getLong(0));
+                in.skipNBytes(header.getLong(8));
+                at += header.getLong(8) + RECORD_HEADER_BYTES + key.length;
+                int first = next;
+                while (next < offsets.length && offsets[next] < at) {
+                    next++;
+                }
+                if (next > first) {
+                    visitor.accept(key, next - first);
+                }
+            }
+        }
+    }
+
     /** The uncompressed size of the first values divided by their stored size. A compressed value starts with the former. */
     static double expansion(Path file) throws IOException {
         long stored = 0;
@@ -144,7 +168,7 @@ final class BlobFile {
         return raw == 0 ? 1 : (double) raw / stored;
     }
 
-    private static long varint(ByteBuffer bytes) {
+    static long varint(ByteBuffer bytes) {
         long value = 0;
         for (int shift = 0, next = -1; next < 0 && bytes.hasRemaining(); shift += 7) {
             next = bytes.get();

@@ -2,10 +2,12 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.LevelMetaData;
 import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TableProperties;
@@ -16,7 +18,7 @@ import org.rocksdb.TableProperties;
  * <p><i>Immutable.</i>
  *
  * @param version identifies the set of files
- * @param files the SST files by level, and within each level after level 0 by key
+ * @param files the SST files by level; those of level 0 from the newest to the oldest, and the others by key
  */
 public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
     /** The files before the first reading. */
@@ -36,26 +38,34 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
     public record Sst(
             String name,
             int level,
+            byte[] firstKey,
+            byte[] lastKey,
             long bytes,
             long rows,
             long deletions,
-            long rangeDeletions,
             long rawBytes,
             long valueBytes,
             long dataBytes,
             boolean isLz4,
             boolean hasOldLayout) {
-        private static Sst of(String name, int level, long bytes, TableProperties table) {
+        /** Whether the file may have keys between two inclusive bounds. A null bound means no bound. */
+        public boolean overlaps(byte @Nullable [] from, byte @Nullable [] to) {
+            return (from == null || Arrays.compareUnsigned(lastKey, from) >= 0)
+                    && (to == null || Arrays.compareUnsigned(firstKey, to) <= 0);
+        }
+
+        private static Sst of(String name, int level, SstFileMetaData file, TableProperties table) {
             String compression = table.getCompressionName();
             // Only an ingested file has no column family of its own.
             boolean isFlushed = level == 0 && table.getColumnFamilyId() == Integer.MAX_VALUE;
             return new Sst(
                     name,
                     level,
-                    bytes,
+                    file.smallestKey(),
+                    file.largestKey(),
+                    file.size(),
                     table.getNumEntries() - table.getNumDeletions(),
                     table.getNumDeletions(),
-                    table.getNumRangeDeletions(),
                     table.getRawKeySize() + table.getRawValueSize(),
                     table.getRawValueSize(),
                     table.getDataSize(),
@@ -90,7 +100,7 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
                     String name = name(file.fileName());
                     TableProperties table = tables.get(name);
                     if (table != null) { // otherwise the file existed only during the listing
-                        found.add(Sst.of(name, level.level(), file.size(), table));
+                        found.add(Sst.of(name, level.level(), file, table));
                     }
                 }
             }
@@ -98,8 +108,41 @@ public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
         return new FamilyFiles(current, database.property(family, "rocksdb.live-blob-file-size"), List.copyOf(found));
     }
 
+    /** Whether these are still the files of the column family. */
+    boolean isCurrent(RocksDatabase database, Family family) {
+        return version == database.property(family, "rocksdb.current-super-version-number");
+    }
+
     static String name(String path) {
         return path.substring(path.lastIndexOf('/') + 1);
+    }
+
+    /**
+     * Returns about the files that a compaction between two inclusive bounds reads. It merges the files of each level that
+     * are in the range with all that they overlap in the next level. Files of level 0 that overlap are merged together.
+     */
+    public List<Sst> inputs(byte @Nullable [] from, byte @Nullable [] to) {
+        List<Sst> inputs = new ArrayList<>();
+        List<Sst> above = List.of();
+        for (int level : files.stream().mapToInt(Sst::level).distinct().toArray()) {
+            List<Sst> ofLevel =
+                    files.stream().filter(file -> file.level == level).toList();
+            List<Sst> merged = touched(ofLevel, from, to, List.of());
+            for (int known = 0; level == 0 && merged.size() > known; ) {
+                known = merged.size();
+                merged = touched(ofLevel, from, to, merged);
+            }
+            inputs.addAll(level == 0 ? merged : touched(ofLevel, from, to, above));
+            above = merged;
+        }
+        return inputs;
+    }
+
+    private static List<Sst> touched(List<Sst> level, byte @Nullable [] from, byte @Nullable [] to, List<Sst> others) {
+        return level.stream()
+                .filter(file -> file.overlaps(from, to)
+                        || others.stream().anyMatch(other -> file.overlaps(other.firstKey, other.lastKey)))
+                .toList();
     }
 
     /** Sums a quantity over all SST files. */

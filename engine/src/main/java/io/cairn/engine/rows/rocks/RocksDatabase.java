@@ -316,6 +316,11 @@ public final class RocksDatabase {
         return names;
     }
 
+    /** The names of the blob files. */
+    public List<String> blobFiles() {
+        return files().stream().filter(name -> name.endsWith(".blob")).toList();
+    }
+
     /** Lowers the read-ahead of compactions, so that merging this many files at once needs no more than the given memory. */
     public void limitReadAhead(int files, long bytes) {
         long each = Math.min(
@@ -647,6 +652,11 @@ public final class RocksDatabase {
     /** The size of a column family's blob files. */
     public long blobBytes(Family family) {
         return property(family, "rocksdb.live-blob-file-size");
+    }
+
+    /** The part of the {@link #blobBytes} to which no SST file refers any more. */
+    public long blobGarbageBytes(Family family) {
+        return property(family, "rocksdb.live-blob-file-garbage-size");
     }
 
     /** Adds statistics under their INFO names. */

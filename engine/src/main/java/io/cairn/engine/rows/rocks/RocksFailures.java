@@ -57,6 +57,11 @@ public final class RocksFailures {
                 : new StorageException(message, e);
     }
 
+    /** Whether an operation was cancelled or has reached a limit. */
+    static boolean isIncomplete(RocksDBException e) {
+        return code(e) == Status.Code.Incomplete;
+    }
+
     /** Whether a system call has failed. */
     static boolean isIoError(RocksDBException e) {
         return code(e) == Status.Code.IOError;

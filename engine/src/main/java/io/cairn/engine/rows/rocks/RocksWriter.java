@@ -13,13 +13,13 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.EnumMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionOptions;
@@ -63,8 +63,8 @@ public final class RocksWriter implements AutoCloseable {
     private final WriteOptions unlogged = new WriteOptions().setDisableWAL(true);
     private final FlushOptions flushing =
             new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true);
-    // Compactions in progress; guarded by itself.
-    private final List<CompactRangeOptions> compactions = new ArrayList<>();
+    // Compactions in progress, each with the condition that cancels it; guarded by itself.
+    private final IdentityHashMap<CompactRangeOptions, BooleanSupplier> compactions = new IdentityHashMap<>();
     private volatile boolean compactionsCanceled;
     private long compactionBytes = Long.MAX_VALUE; // guarded by this
     private final Map<Family, Long> fileBytes = new EnumMap<>(Family.class); // guarded by this
@@ -210,13 +210,13 @@ public final class RocksWriter implements AutoCloseable {
             if (database.property(range.family(), "rocksdb.live-blob-file-size") == 0) {
                 db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
             }
-            compactRange(db, range.family(), range.from(), range.to());
         });
+        compact(range.family(), range.from(), range.to(), false, true, () -> false);
     }
 
     /** Compacts an entire column family, which removes all deleted rows. */
     public void compact(Family family) {
-        compact(family, null, null);
+        compact(family, null, null, false, true, () -> false);
     }
 
     /**
@@ -250,11 +250,6 @@ public final class RocksWriter implements AutoCloseable {
         });
     }
 
-    /** Compacts a range of a column family. A null bound means no bound. */
-    public void compact(Family family, byte @Nullable [] from, byte @Nullable [] to) {
-        database.work("compact files", db -> compactRange(db, family, from, to));
-    }
-
     /**
      * Rewrites adjacent files of one level as one file of that level, on the calling thread. Nothing happens if RocksDB
      * has compacted one of them or is doing so, or if one is corrupt.
@@ -274,7 +269,7 @@ public final class RocksWriter implements AutoCloseable {
             try (CompactionOptions how = new CompactionOptions().setMaxSubcompactions(1)) {
                 how.setCompression(
                         usesZstd ? CompressionType.ZSTD_COMPRESSION : CompressionType.DISABLE_COMPRESSION_OPTION);
-                if (!compactionsCanceled && names.stream().allMatch(this::isIntact)) {
+                if (areIntact(names, () -> false)) {
                     db.compactFiles(how, database.handle(family), names, level, 0, null);
                 }
             } catch (RocksDBException e) {
@@ -286,7 +281,14 @@ public final class RocksWriter implements AutoCloseable {
         });
     }
 
-    /** A compaction that finds corruption stops all writes, which an optional rewrite must not risk. */
+    /**
+     * Verifies files, and returns false if one is corrupt or the work is cancelled. A compaction that finds corruption stops
+     * all writes, which an optional one must not risk.
+     */
+    public boolean areIntact(List<String> names, BooleanSupplier isCancelled) {
+        return names.stream().allMatch(name -> !compactionsCanceled && !isCancelled.getAsBoolean() && isIntact(name));
+    }
+
     private boolean isIntact(String name) {
         if (database.corruption().files().containsKey(name)) {
             return false;
@@ -294,43 +296,30 @@ public final class RocksWriter implements AutoCloseable {
         Path file = directory.resolve(name);
         try {
             FileChecksums.verify(file, name, true);
-            return true;
         } catch (CorruptStoreException e) {
             if (Files.exists(file)) { // otherwise a compaction has replaced it
                 database.corruption().report(name, String.valueOf(e.getMessage()));
+                return false;
             }
         } catch (IOException e) {
             if (Files.exists(file)) {
                 throw RocksFailures.of("verify " + name, e);
             }
         }
-        return false;
-    }
-
-    /** Returns ascending keys that divide the SST files of a column family into parts of about the given size. */
-    public List<byte[]> boundaries(Family family, long partBytes) {
-        List<SstFileMetaData> files = new ArrayList<>(database.sstFiles(family));
-        files.sort(Comparator.comparing(SstFileMetaData::smallestKey, Arrays::compareUnsigned));
-        List<byte[]> boundaries = new ArrayList<>();
-        long bytes = 0;
-        for (SstFileMetaData file : files) {
-            if (bytes >= partBytes) {
-                boundaries.add(file.smallestKey());
-                bytes = 0;
-            }
-            bytes += file.size();
-        }
-        return boundaries;
+        return true;
     }
 
     /** Compacts all column families, and collects all the garbage in blob files that the compactions come across. */
     public void compactAll() {
+        collectingBlobs(Long.MAX_VALUE, () -> Arrays.stream(Family.values()).forEach(this::compact));
+    }
+
+    /** Runs compactions that collect any amount of garbage in blob files, as far as the given free space allows. */
+    public void collectingBlobs(long spareBytes, Runnable work) {
         blobs.force(true);
         try {
-            adjustBlobCollection();
-            for (Family family : Family.values()) {
-                compact(family);
-            }
+            adjustBlobCollection(spareBytes);
+            work.run();
         } finally {
             blobs.force(false);
         }
@@ -339,47 +328,81 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Starts or ends the garbage collection of blob files; see {@link BlobCollection}. */
     public void adjustBlobCollection() {
-        long usable = usableBytes();
+        adjustBlobCollection(Long.MAX_VALUE);
+    }
+
+    private void adjustBlobCollection(long spareBytes) {
+        long usable = Math.min(spareBytes, usableBytes());
         if (usable >= OPTIONS_BYTES) {
             blobs.adjust(usable);
         }
     }
 
     /**
-     * Runs a manual compaction, which {@link #cancelCompactions} can cancel. One that may read a corrupt file is
-     * omitted, because RocksDB accepts no writes after a compaction has found corruption.
+     * Compacts the keys between two inclusive bounds, where null means no bound.
+     *
+     * @param rewritesLastLevel whether to rewrite even those files of the last level that no other file overlaps
+     * @param isParallel whether the compaction may use several threads
+     * @param isCancelled is evaluated at the start, and by {@link #checkCancellations}
+     * @return false if it was omitted because it may read a corrupt file, after which RocksDB would accept no writes
      */
-    private void compactRange(RocksDB db, Family family, byte @Nullable [] from, byte @Nullable [] to)
-            throws RocksDBException {
+    public boolean compact(
+            Family family,
+            byte @Nullable [] from,
+            byte @Nullable [] to,
+            boolean rewritesLastLevel,
+            boolean isParallel,
+            BooleanSupplier isCancelled) {
         Set<String> corrupt = database.corruption().files().keySet();
         if (!corrupt.isEmpty() && CompactionReach.includes(corrupt, database.sstFiles(family), from, to)) {
-            return;
+            return false;
         }
-        try (CompactRangeOptions compaction = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
-            synchronized (compactions) {
-                compaction.setCanceled(compactionsCanceled);
-                compactions.add(compaction);
-            }
-            try {
-                db.compactRange(database.handle(family), from, to, compaction);
-            } catch (RocksDBException e) {
-                if (!compactionsCanceled) {
-                    throw e;
+        database.work("compact files", db -> {
+            try (CompactRangeOptions how = new CompactRangeOptions().setExclusiveManualCompaction(false)) {
+                how.setMaxSubcompactions(isParallel ? 0 : 1);
+                if (rewritesLastLevel) {
+                    how.setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
                 }
-            } finally {
                 synchronized (compactions) {
-                    compactions.remove(compaction);
+                    compactions.put(how, isCancelled);
+                    how.setCanceled(compactionsCanceled || isCancelled.getAsBoolean());
+                }
+                try {
+                    db.compactRange(database.handle(family), from, to, how);
+                } catch (RocksDBException e) {
+                    if (!compactionsCanceled && !(how.canceled() && RocksFailures.isIncomplete(e))) {
+                        throw e;
+                    }
+                } finally {
+                    synchronized (compactions) {
+                        compactions.remove(how);
+                    }
                 }
             }
+        });
+        return true;
+    }
+
+    /** Stops the manual compactions that have been cancelled, without waiting for them. */
+    public void checkCancellations() {
+        synchronized (compactions) {
+            compactions.forEach((how, isCancelled) -> {
+                if (compactionsCanceled || isCancelled.getAsBoolean()) {
+                    how.setCanceled(true);
+                }
+            });
         }
     }
 
     /** Cancels current and future manual compactions, because the database is about to be closed. */
     public void cancelCompactions() {
-        synchronized (compactions) {
-            compactionsCanceled = true;
-            compactions.forEach(compaction -> compaction.setCanceled(true));
-        }
+        compactionsCanceled = true;
+        checkCancellations();
+    }
+
+    /** Whether {@link #cancelCompactions} has been called. */
+    public boolean isClosing() {
+        return compactionsCanceled;
     }
 
     /**

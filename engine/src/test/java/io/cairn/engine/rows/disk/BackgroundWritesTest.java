@@ -219,25 +219,17 @@ class BackgroundWritesTest {
     }
 
     @Test
-    void leavesLittleGarbageAndABusyStoreAlone() {
+    void leavesLittleGarbageAlone() {
         open(0, "");
         put(0, 10_000, 1000);
         store.flush();
         delete(10, i -> true);
         idle(1000);
         assertEquals(0, compactedBytes());
-
-        delete(5000, i -> true);
-        for (int second = 0; second < 30; second++) {
-            put(10_000, 10_003, 100_000);
-            idle(1);
-        }
-        assertEquals(0, compactedBytes());
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void stopsBetweenRangesWhenWritesResumeOrSpaceIsShort(boolean isSpaceShort) throws RocksDBException {
+    @Test
+    void stopsBetweenRangesWhenSpaceIsShort() throws RocksDBException {
         memtableBytes = MB / 4;
         open(0, "disable_auto_compactions=true");
         for (int i = 0; i < 600; i += 100) {
@@ -249,12 +241,7 @@ class BackgroundWritesTest {
             delete(from + 100, each -> each >= from && each % 4 > 0);
             store.flush();
         }
-        spareBytes = () -> { // is asked before each range
-            if (compactedBytes() > 0 && !isSpaceShort) {
-                put(1000, 1001, MB / 2);
-            }
-            return compactedBytes() > 0 && isSpaceShort ? 0 : Long.MAX_VALUE;
-        };
+        spareBytes = () -> compactedBytes() > 0 ? 0 : Long.MAX_VALUE; // is asked before each range
         idle(6);
         long sstBytes = property("live-sst-files-size");
         assertTrue(sstBytes > 3_000_000 && sstBytes < 5_500_000, sstBytes + " bytes");

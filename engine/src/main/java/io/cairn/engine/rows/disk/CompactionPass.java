@@ -1,0 +1,110 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.ManualCompaction.Result;
+import io.cairn.engine.rows.disk.CompactionPlan.Part;
+import io.cairn.engine.rows.rocks.FamilyFiles;
+import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
+import io.cairn.engine.rows.rocks.RocksWriter;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compacts a list of parts, one at a time. It must never stop the writes of clients, so it skips a part whose output may
+ * not fit into the spare disk space, or that has a corrupt file.
+ *
+ * <p><i>Confined to the {@code idle-compaction} thread.</i>
+ */
+final class CompactionPass {
+    /** The space that a part needs per byte of its files. Its output may be compressed less, and clients write too. */
+    private static final double SPACE_FACTOR = 1.5;
+
+    private final RocksWriter writer;
+    private final Queue<Part> parts;
+    private final BooleanSupplier isCancelled;
+    private final long totalBytes;
+    private long doneBytes;
+    private boolean collectsBlobs;
+    private Result result = Result.OK;
+
+    /** Creates a pass. Any thread may evaluate {@code isCancelled}. */
+    CompactionPass(RocksWriter writer, List<Part> parts, BooleanSupplier isCancelled) {
+        this.writer = writer;
+        this.parts = new ArrayDeque<>(parts);
+        this.isCancelled = isCancelled;
+        this.totalBytes = parts.stream().mapToLong(Part::bytes).sum();
+    }
+
+    /** Whether there is enough spare disk space to compact some files. */
+    static boolean fits(List<Sst> inputs, long spareBytes) {
+        return spareBytes
+                >= SPACE_FACTOR * inputs.stream().mapToLong(Sst::bytes).sum();
+    }
+
+    /** Returns the next part, or null if the pass is complete or cancelled. */
+    @Nullable
+    Part next() {
+        return isCancelled.getAsBoolean() ? null : parts.peek();
+    }
+
+    int percent() {
+        return (int) Math.min(99, 100 * doneBytes / Math.max(1, totalBytes));
+    }
+
+    Result result() {
+        return result;
+    }
+
+    /** Extends a complete pass by parts whose live blobs are moved to new files. Only the first call has an effect. */
+    void collectBlobs(List<String> blobFiles, List<Part> more) {
+        if (collectsBlobs) {
+            return;
+        }
+        collectsBlobs = true;
+        if (writer.areIntact(blobFiles, isCancelled)) {
+            parts.addAll(more);
+        } else {
+            result = Result.ERR;
+        }
+    }
+
+    /**
+     * Compacts or skips the next part, and returns about how many bytes that has read.
+     *
+     * @param files the current files of the part's column family
+     */
+    long compactNext(FamilyFiles files, long spareBytes, boolean isIdle) {
+        Part part = parts.remove();
+        doneBytes += part.bytes();
+        List<Sst> inputs = files.inputs(part.from(), part.to());
+        // RocksDB moves a file that overlaps no other into the last level with its tombstones.
+        boolean rewritesLastLevel = collectsBlobs
+                || inputs.stream().anyMatch(file -> file.deletions() > 0 && file.overlaps(part.from(), part.to()));
+        if (!rewritesLastLevel && inputs.stream().allMatch(files::isInLastLevel)) {
+            return 0;
+        }
+        long bytes = inputs.stream().mapToLong(Sst::bytes).sum();
+        if (!fits(inputs, spareBytes)) {
+            result = result == Result.OK ? Result.NO_SPACE : result;
+            return 0;
+        }
+        if (!writer.areIntact(inputs.stream().map(Sst::name).toList(), isCancelled)) {
+            result = Result.ERR;
+            return bytes;
+        }
+        Runnable compaction = () -> {
+            if (!writer.compact(part.family(), part.from(), part.to(), rewritesLastLevel, isIdle, isCancelled)) {
+                result = Result.ERR;
+            }
+        };
+        if (collectsBlobs) {
+            writer.collectingBlobs(spareBytes - bytes, compaction);
+            return bytes + (long) ((double) files.blobBytes() * bytes / Math.max(1, files.sum(Sst::bytes)));
+        }
+        compaction.run();
+        writer.adjustBlobCollection();
+        return bytes;
+    }
+}

@@ -1,0 +1,32 @@
+package io.cairn.engine.rows.disk;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.FamilyFiles;
+
+/**
+ * What the {@link BackgroundCompactor} knows about one column family. Times are monotonic.
+ *
+ * <p><i>Confined to the {@code idle-compaction} thread</i>, except for reads of {@link #files}.
+ */
+final class FamilyState {
+    final Family family;
+    volatile FamilyFiles files = FamilyFiles.UNKNOWN;
+
+    /** The write buffer's count of changes, and when it was last seen to grow. */
+    long changes = -1;
+
+    long changedMillis;
+
+    /** Whether no automatic compaction was due or in progress at the last listing. */
+    boolean isSettled;
+
+    /** The version of the files that the last compaction of all keys at once has left. */
+    long compactedVersion = -1;
+
+    /** While the store is not idle, no compaction for garbage begins before this time. */
+    long nextPassMillis = Long.MIN_VALUE;
+
+    FamilyState(Family family) {
+        this.family = family;
+    }
+}
