@@ -112,6 +112,7 @@ final class CommandList {
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());
         commands.addAll(parts.search().commands());
+        commands.add(CompactCommand.of(parts.engine()));
         commands.add(ScrubCommand.of(parts.engine().janitor().scrubber()));
         commands.add(RepairCommand.of(parts));
         commands.addAll(parts.migrate().commands());

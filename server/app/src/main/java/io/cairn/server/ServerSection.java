@@ -5,6 +5,8 @@ import io.cairn.engine.Repair;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.maintenance.Scrubber;
+import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.server.command.Compatibility;
 import io.cairn.server.config.Configuration;
@@ -169,6 +171,12 @@ final class ServerSection {
                     .add("scrub_last_time", scrub.completedMillis() / 1000)
                     .add("scrub_verified_bytes", scrub.verifiedBytes())
                     .add("scrub_rewritten_files", scrub.rewrittenFiles());
+            ManualCompaction.Status compaction = engine.keyspace().store() instanceof DiskStore disk
+                    ? disk.manualCompaction().status()
+                    : ManualCompaction.Status.INITIAL;
+            fields.add("compact_in_progress", compaction.isInProgress() ? 1 : 0)
+                    .add("compact_progress_percent", compaction.percent())
+                    .add("compact_last_status", compaction.result().code());
             boolean isRepairing = engine.repair().isInProgress(); // read first, so that an ended repair has its result
             Repair.Result repair = engine.repair().result();
             fields.add("repair_in_progress", isRepairing ? 1 : 0)

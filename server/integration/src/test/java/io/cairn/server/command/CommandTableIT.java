@@ -71,6 +71,7 @@ final class CommandTableIT {
                 .removeIf(name -> name.equals("backup")
                         || name.matches("group(\\|.*)?")
                         || name.equals("quorum")
+                        || name.equals("compact")
                         || name.equals("repair")
                         || name.equals("saverole")
                         || name.equals("scrub")

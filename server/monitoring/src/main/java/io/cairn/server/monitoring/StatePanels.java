@@ -166,6 +166,12 @@ final class StatePanels {
         if (snapshot.number("rows_durable") == 1) {
             page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
             page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
+            page.row("Reclaimable (estimate)", bytes(snapshot.number("rows_reclaimable_bytes")));
+            page.row(
+                    "Manual compaction",
+                    snapshot.number("compact_in_progress") == 1
+                            ? "in progress, " + snapshot.number("compact_progress_percent") + " %"
+                            : snapshot.text("compact_last_status"));
             page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
         }
         page.endTable();
