@@ -8,16 +8,17 @@ import org.rocksdb.LevelMetaData;
 import org.rocksdb.SstFileMetaData;
 
 /**
- * Merges the small files in level 0 of META and EXPIRES among themselves.
+ * Merges the small files in level 0 of META, EXPIRES and SYSTEM among themselves.
  *
  * <p>A memtable of long values has few heads and expiry entries. RocksDB compacts level 0 by the number of its files, so
  * it would rewrite the whole base level for a dozen tiny ones, and lookups would check them all meanwhile. Files of
- * similar size are therefore merged until they are as large as a memtable, or level 0 is worth its compaction.
+ * similar size are therefore merged until they are as large as a memtable, or level 0 is worth its compaction. While that
+ * compaction waits for a thread, further files are merged too, because their number would count as debt.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Level0Merger {
-    private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES);
+    private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES, Family.SYSTEM);
     private static final int MIN_FLUSHES = 3;
 
     /** Level 0 is worth its compaction once it has this part of the size of the base level. */
@@ -38,12 +39,16 @@ public final class Level0Merger {
     public void runOnce(long spareBytes) {
         long maxBytes = Math.min(Math.min(MAX_BYTES, database.tuning().options().writeBufferBytes()), spareBytes / 2);
         for (Family family : FAMILIES) {
-            int minFiles = MIN_FLUSHES * database.targets(family).filesPerFlush(); // those of one flush do not overlap
-            if (database.compactsAutomatically(family) && database.level0Files(family) >= minFiles) {
-                List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
-                if (names.size() >= minFiles) {
-                    writer.rewrite(family, names, 0, false);
-                }
+            database.work("merge small files", db -> merge(family, maxBytes));
+        }
+    }
+
+    private void merge(Family family, long maxBytes) {
+        int minFiles = MIN_FLUSHES * database.targets(family).filesPerFlush(); // those of one flush do not overlap
+        if (database.compactsAutomatically(family) && database.level0Files(family) >= minFiles) {
+            List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
+            if (names.size() >= minFiles) {
+                writer.rewrite(family, names, 0, false);
             }
         }
     }
@@ -61,14 +66,11 @@ public final class Level0Merger {
                 .filter(bytes -> bytes > 0)
                 .findFirst()
                 .orElse(0);
-        if (baseBytes < Switch.LEVEL_0_MERGE_BASE_BYTES.value()) {
-            return List.of();
-        }
         List<SstFileMetaData> waiting = levels.get(0).files().stream()
                 .takeWhile(file -> !file.beingCompacted())
                 .toList();
-        boolean isWorthCompacting =
-                waiting.stream().mapToLong(SstFileMetaData::size).sum() > baseBytes / BASE_PART;
+        boolean isWorthCompacting = baseBytes < Switch.LEVEL_0_MERGE_BASE_BYTES.value()
+                || waiting.stream().mapToLong(SstFileMetaData::size).sum() > baseBytes / BASE_PART;
         int keptFiles = isWorthCompacting ? database.targets(family).level0Files() : 0; // they trigger the compaction
         return waiting.subList(0, Math.max(0, waiting.size() - keptFiles));
     }

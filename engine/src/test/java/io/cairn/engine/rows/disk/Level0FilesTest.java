@@ -25,6 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
@@ -125,6 +126,23 @@ class Level0FilesTest {
         flushSmallFiles(5);
         store.mergeFlushedFiles(Long.MAX_VALUE);
         assertEquals(6, names(true).size());
+    }
+
+    @Test
+    void furtherFilesAreMergedWhileACompactionWaits() throws RocksDBException {
+        int trigger = 12;
+        store.db()
+                .setOptions(
+                        store.db().getDefaultColumnFamily(),
+                        MutableColumnFamilyOptions.builder()
+                                .setDisableAutoCompactions(true)
+                                .build());
+        for (int i = 0; i < 2 * trigger; i++) {
+            flushSmallFiles(1);
+            store.mergeFlushedFiles(Long.MAX_VALUE);
+        }
+        int files = files(Family.SYSTEM, true).size();
+        assertTrue(files >= trigger && files < trigger + 4, files + " files");
     }
 
     @Test
