@@ -31,7 +31,11 @@ public final class SustainedCommand extends Benchmark {
     /** A server sustains a rate if it answers this share of the requests in every round. */
     private static final double SUSTAINED_SHARE = 0.95;
 
-    @Option(names = "--kinds", split = ",", defaultValue = "sessions,hashes", description = "The datasets.")
+    @Option(
+            names = "--kinds",
+            split = ",",
+            defaultValue = "sessions,hashes",
+            description = "The datasets. There are also renewed-sessions (GET and EXPIRE).")
     private List<TextDataset.Kind> kinds = List.of();
 
     @Option(names = "--keys", description = "Keys of 1 KB per dataset.")
@@ -56,7 +60,7 @@ public final class SustainedCommand extends Benchmark {
         try (Testbed testbed = new Testbed(options, output())) {
             for (TextDataset.Kind kind : kinds) {
                 TextDataset data = new TextDataset(kind, new Names("data:", keys));
-                testbed.runTogether(data.name(), () -> compare(testbed, data));
+                testbed.runTogether("text-" + kind + "-" + keys, () -> compare(testbed, data));
             }
             return testbed.status();
         }
@@ -100,6 +104,9 @@ public final class SustainedCommand extends Benchmark {
 
     /** Gives both servers the same algorithm, and Cairn's rule that the first two levels are not compressed. */
     private static Product withLz4(Product product) {
+        if (product.options().contains("--rocksdb-compression")) {
+            return product; // --directive has chosen another
+        }
         return product.isCairn()
                 ? product.with("--rocksdb-compression", "lz4")
                 : product.with("--rocksdb.compression", "lz4", "--rocksdb.compression_start_level", "2");

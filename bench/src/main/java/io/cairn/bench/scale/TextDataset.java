@@ -28,12 +28,19 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
 
     enum Kind {
         SESSIONS,
-        HASHES
+        HASHES,
+        /** Sessions whose updates are EXPIRE commands. */
+        RENEWED_SESSIONS;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT).replace('_', '-');
+        }
     }
 
     @Override
     public String name() {
-        return "text-" + kind.name().toLowerCase(Locale.ROOT) + "-" + keys.count();
+        return "text-" + (kind == Kind.HASHES ? kind : Kind.SESSIONS) + "-" + keys.count();
     }
 
     @Override
@@ -41,7 +48,7 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
         SplittableRandom random = new SplittableRandom(1);
         long nowMillis = System.currentTimeMillis();
         for (long number = 0; number < keys.count(); number++) {
-            if (kind == Kind.SESSIONS) {
+            if (kind != Kind.HASHES) {
                 long expiry = nowMillis + 1000L * DataKind.ttlSeconds(random);
                 sink.string(0, keys.at(number), expiry, text(VALUE_BYTES, random));
                 continue;
@@ -63,19 +70,29 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
     /** Generates half reads of whole values and half updates, of uniformly chosen keys. */
     Traffic.Generator mix() {
         return (sequence, random) -> random.nextBoolean()
-                ? Traffic.command(kind == Kind.SESSIONS ? "GET" : "HGETALL", keys.any(random))
-                : write(keys.any(random), random.nextInt(DataKind.ELEMENTS), 1, random);
+                ? Traffic.command(kind == Kind.HASHES ? "HGETALL" : "GET", keys.any(random))
+                : update(keys.any(random), random);
+    }
+
+    private byte[][] update(byte[] key, SplittableRandom random) {
+        return kind == Kind.RENEWED_SESSIONS
+                ? DataKind.RENEWED_SESSIONS.update(key, random)
+                : write(key, random.nextInt(DataKind.ELEMENTS), 1, random);
     }
 
     /** Returns the size of the keys, fields and values that a number of requests of the mix write on average. */
     double updatedBytes(long requests) {
-        int bytes = kind == Kind.SESSIONS ? VALUE_BYTES : DataKind.field(0).length + DataKind.ELEMENT_BYTES;
+        int bytes = switch (kind) {
+            case SESSIONS -> VALUE_BYTES;
+            case HASHES -> DataKind.field(0).length + DataKind.ELEMENT_BYTES;
+            case RENEWED_SESSIONS -> Long.BYTES;
+        };
         return requests / 2.0 * (Names.BYTES + bytes);
     }
 
     /** Returns the write of a session, or of consecutive fields of a hash. */
     private byte[][] write(byte[] key, int firstField, int fields, SplittableRandom random) {
-        if (kind == Kind.SESSIONS) {
+        if (kind != Kind.HASHES) {
             byte[] ttl = ascii(Integer.toString(DataKind.ttlSeconds(random)));
             return Traffic.command("SETEX", key, ttl, text(VALUE_BYTES, random));
         }
