@@ -114,7 +114,7 @@ final class FlushTarget implements WriteBuffer.Target {
             }
         }
         valueFirst.flushed(memtable);
-        pacer.flushed(memtable);
+        pacer.flushed(memtable, files.valueCompression());
         scoreBlocks.flushed(memtable.table(Family.SCORES));
     }
 

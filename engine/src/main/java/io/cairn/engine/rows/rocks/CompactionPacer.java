@@ -84,14 +84,18 @@ public final class CompactionPacer {
         this.level0 = new Level0Limits(database);
     }
 
-    /** Accounts for a memtable that RocksDB has received. */
-    public void flushed(Memtable memtable) {
+    /** Accounts for a memtable that RocksDB has received, and for the {@link SstIngester#valueCompression}. */
+    public void flushed(Memtable memtable, double valueCompression) {
         for (Family family : Family.values()) {
             Table table = memtable.table(family);
             debts.flushed(family, table.bytes(), table.replacingShare());
             level0.flushed(family, table.bytes());
         }
-        levels.flushed(memtable.table(LevelTargets.RAISED_FAMILY).bytes());
+        // Level 0 keeps its size in bytes, unless that would take too many compressed files.
+        double excess = database.tuning().compressesTop(LevelTargets.RAISED_FAMILY)
+                ? Math.max(1, valueCompression / LevelTargets.COMPRESSED_FILES_FACTOR)
+                : 1;
+        levels.flushed((long) (memtable.table(LevelTargets.RAISED_FAMILY).bytes() / excess));
     }
 
     /** Adjusts the {@link LevelTargets}, which may use part of the given disk space. Call it about once per second. */

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
 import org.rocksdb.ColumnFamilyOptions;
+import org.rocksdb.CompressionType;
 import org.rocksdb.MutableColumnFamilyOptionsInterface;
 
 /**
@@ -20,6 +21,9 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPer
 
     /** The number of flushes that fill level 0 at most, while the base size is raised. */
     static final int RAISED_FILES = 32;
+
+    /** It may hold this many times as many if they are compressed. */
+    static final double COMPRESSED_FILES_FACTOR = 1.5;
 
     private static final int DATA_PART = 5;
     private static final int SPARE_PART = 8;
@@ -59,7 +63,11 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPer
 
     /** The same in flushes. */
     int level0Flushes() {
-        return isRaised() ? RAISED_FILES : configured.level0FileNumCompactionTrigger();
+        if (!isRaised()) {
+            return configured.level0FileNumCompactionTrigger();
+        }
+        boolean isCompressed = configured.compressionPerLevel().indexOf(CompressionType.LZ4_COMPRESSION) == 0;
+        return isCompressed ? (int) (COMPRESSED_FILES_FACTOR * RAISED_FILES) : RAISED_FILES;
     }
 
     int slowdownFiles() {

@@ -67,12 +67,14 @@ public record RocksOptions(
         NONE,
         /** LZ4, which is faster. */
         LZ4,
+        /** LZ4, also for long values in flushed files and in the base level, which writes less for more CPU time. */
+        LZ4_EARLY,
         /** Zstandard, which compresses better. */
         ZSTD;
 
         /** Parses a name, ignoring case. */
         public static Compression named(String name) {
-            return valueOf(name.toUpperCase(Locale.ROOT));
+            return valueOf(name.toUpperCase(Locale.ROOT).replace('-', '_'));
         }
     }
 

@@ -258,6 +258,11 @@ public final class RocksTuning implements AutoCloseable {
                         > (double) Math.min(MIN_SHARD_BYTES, options.blockCacheBytes()) / WHOLE_FILTER_PART;
     }
 
+    /** Whether the flushed files and the base level of a column family are compressed too. */
+    boolean compressesTop(Family family) {
+        return family == Family.VALUES && options.compression() == RocksOptions.Compression.LZ4_EARLY;
+    }
+
     /** Whether the bottommost level of a column family uses LZ4, so that a {@link CompressionSample} applies to it. */
     boolean compressesWithLz4(Family family) {
         return familyOptions(family).bottommostCompressionType() == CompressionType.LZ4_COMPRESSION;
@@ -413,7 +418,7 @@ public final class RocksTuning implements AutoCloseable {
         // CompactionPacer throttles writers long before these are reached.
         set(names, "level0_slowdown_writes_trigger", 64);
         set(names, "level0_stop_writes_trigger", CompactionLimits.LEVEL_0_MAX_FILES);
-        set(names, "compression_per_level", compressionPerLevel());
+        set(names, "compression_per_level", compressionPerLevel(family));
         OptionString configured = new OptionString(options.familyOptions());
         if (!configured.has("compression_per_level")) {
             // The entry for level 1 also applies to the last level, until the store has outgrown a single level.
@@ -500,14 +505,15 @@ public final class RocksTuning implements AutoCloseable {
     private String compressionName() {
         return switch (options.compression()) {
             case NONE -> "kNoCompression";
-            case AUTO, LZ4 -> "kLZ4Compression";
+            case AUTO, LZ4, LZ4_EARLY -> "kLZ4Compression";
             case ZSTD -> "kZSTD";
         };
     }
 
-    private String compressionPerLevel() {
+    private String compressionPerLevel(Family family) {
         String name = compressionName();
-        StringBuilder levels = new StringBuilder("kNoCompression:kNoCompression");
+        StringBuilder levels =
+                new StringBuilder(compressesTop(family) ? name + ":" + name : "kNoCompression:kNoCompression");
         for (int level = 2; level < LEVELS; level++) {
             levels.append(':').append(name);
         }

@@ -94,6 +94,7 @@ public final class SstIngester {
     private final Path directory;
     private final FlushPacer pacer;
     private long nextValueFileNanos = Stopwatch.nanos(); // used by one flush at a time
+    private volatile double valueCompression = 1;
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicLong writtenParts = new AtomicLong();
     private final AtomicLong writtenBytes = new AtomicLong();
@@ -167,6 +168,11 @@ public final class SstIngester {
     /** The total size of all files written so far. */
     public long writtenBytes() {
         return writtenBytes.get();
+    }
+
+    /** The size of the last flushed rows of VALUES divided by that of their files. */
+    public double valueCompression() {
+        return valueCompression;
     }
 
     /** A counter that grows with each part of a file, and with each long row that RocksDB writes. It does not block. */
@@ -277,13 +283,14 @@ public final class SstIngester {
             if (placement == null) {
                 put(family, rows, 0, batch);
             } else {
-                writeParts(new Output(family, placement, batch, done), rows, parts);
+                writeParts(new Output(family, placement, batch, done), rows, bytes, parts);
             }
         }
     }
 
     /** Writes consecutive key ranges in parallel, and adds their files to {@link #completeFiles} if all succeed. */
-    private void writeParts(Output output, SortedRun rows, int parts) throws RocksDBException, IOException {
+    private void writeParts(Output output, SortedRun rows, double bytes, int parts)
+            throws RocksDBException, IOException {
         Family family = output.family;
         boolean isCached = (family != Family.VALUES || isValueFileDue()) && fitsPageCache();
         @Nullable FlushFile[] written = new FlushFile[parts];
@@ -302,7 +309,14 @@ public final class SstIngester {
                             }
                         }
                     }));
-            completeFiles.addAll(Stream.of(written).filter(Objects::nonNull).toList());
+            List<FlushFile> files = Stream.of(written).filter(Objects::nonNull).toList();
+            if (family == Family.VALUES) {
+                long fileBytes = files.stream()
+                        .mapToLong(file -> path(file).toFile().length())
+                        .sum();
+                valueCompression = bytes / Math.max(1, fileBytes);
+            }
+            completeFiles.addAll(files);
             isComplete = true;
         } finally {
             output.done.end();
@@ -478,7 +492,7 @@ public final class SstIngester {
         if (!database.corruption().files().isEmpty()) {
             return null;
         }
-        boolean isCompressed = isBottommost
+        boolean isCompressed = (isBottommost || tuning.compressesTop(family))
                 && (!tuning.compressesWithLz4(family) || CompressionSample.shrinks(rows, tuning.blockBytes(family)));
         rows.seekToIndex(rows.size() / 2);
         return new RocksTuning.Placement(

@@ -185,6 +185,14 @@ class LevelSizerTest {
     }
 
     @Test
+    void aRaisedLevel0MayHaveMoreFilesIfTheyAreCompressed() throws RocksDBException, IOException {
+        open("compression_per_level=kLZ4Compression");
+        load();
+        assertEquals(RAISED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
+        assertEquals(48, database.targets(Family.VALUES).level0Files());
+    }
+
+    @Test
     void aRestartCausesNoCompaction() throws RocksDBException, IOException {
         open("");
         load();

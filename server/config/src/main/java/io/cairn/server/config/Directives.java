@@ -272,10 +272,12 @@ public final class Directives {
             .doc(
                     "Size of an SST data block before compression. Blocks of long values have a quarter of a larger size, but at least 4096 bytes.");
     public static final Directive ROCKS_COMPRESSION = ROCKSDB.directive(Kind.CHOICE, "rocksdb-compression", "auto")
-            .choices("auto", "none", "lz4", "zstd")
+            .choices("auto", "none", "lz4", "lz4-early", "zstd")
             .fixed()
-            .doc("Compression of SST files. With auto, flushes and compactions use LZ4, and files of compressible"
-                    + " values are later recompressed with Zstandard.");
+            .doc(
+                    "Compression of SST files, except for new ones in the top two levels. With auto, compactions use LZ4, and"
+                            + " files of compressible values are later recompressed with Zstandard. lz4-early is like lz4, but"
+                            + " compresses long values in all levels, which writes fewer bytes and takes more CPU time.");
     public static final Directive ROCKS_DIRECT_READS = ROCKSDB.directive(Kind.CHOICE, "rocksdb-direct-reads", "auto")
             .choices("auto", "yes", "no")
             .fixed()

@@ -31,6 +31,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         draw(random, directives, "io-threads", "1", "2");
         draw(random, directives, "maxdisk", !isInMemory && random.nextInt(6) == 0 ? "1gb" : "0");
         if (random.nextBoolean()) { // A resync copies files only between nodes with the same limits.
+            draw(random, directives, "rocksdb-compression", "auto", "lz4-early");
             draw(random, directives, "hash-max-listpack-entries", "0", "16", "512");
             draw(random, directives, "hash-max-listpack-value", "8", "64", "2000");
             draw(random, directives, "set-max-intset-entries", "0", "16", "512");
