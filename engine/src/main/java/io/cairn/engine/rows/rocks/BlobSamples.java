@@ -54,7 +54,7 @@ final class BlobSamples {
         byFile.put(name, blobs); // an unreadable file must not keep the others from being read
         try {
             long bytes = Files.size(file);
-            long[] offsets = GarbageSampler.offsets(bytes, KEYS_PER_FILE, new SplittableRandom(number));
+            long[] offsets = StratifiedSample.offsets(bytes, KEYS_PER_FILE, new SplittableRandom(number));
             BlobFile.keysAt(
                     file, offsets, (key, count) -> blobs.add(new Blob(key, number, count * bytes / KEYS_PER_FILE)));
         } catch (CorruptStoreException e) {

@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
@@ -95,13 +94,6 @@ public final class GarbageSampler {
         return directory.resolve(file.name());
     }
 
-    /** Returns one random offset from each of {@code count} equal parts of a length, in ascending order. */
-    static long[] offsets(long length, int count, SplittableRandom random) {
-        return LongStream.range(0, length == 0 ? 0 : count)
-                .map(part -> (part * length + random.nextLong(length)) / count)
-                .toArray();
-    }
-
     /** The location of a blob, or a file number of -1 for any other row. */
     private record Reference(long fileNumber, long bytes) {
         static Reference of(@Nullable Row row) {
@@ -143,7 +135,7 @@ public final class GarbageSampler {
 
         void addRows(SstRows rows, int count) throws RocksDBException, IOException {
             TableProperties table = rows.properties();
-            long[] offsets = offsets(table.getDataSize(), count, random);
+            long[] offsets = StratifiedSample.offsets(table.getDataSize(), count, random);
             try (SstIndex index = new SstIndex(path(file), table)) {
                 for (int at = 0; at < offsets.length; reads++) {
                     SstIndex.Block block = index.blockAt(offsets[at]);
@@ -172,7 +164,7 @@ public final class GarbageSampler {
         void addBlobs(SstRows rows, int count) throws RocksDBException {
             List<Blob> all = hasBlobs ? blobs.within(file) : List.of();
             int sampled = Math.min(count, all.size());
-            for (long at : offsets(all.size(), sampled, random)) {
+            for (long at : StratifiedSample.offsets(all.size(), sampled, random)) {
                 Blob blob = all.get((int) at);
                 Reference stored = Reference.of(rows.get(blob.key()));
                 reads++;
