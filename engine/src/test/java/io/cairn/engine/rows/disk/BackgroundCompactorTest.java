@@ -22,6 +22,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -193,18 +194,40 @@ final class BackgroundCompactorTest {
 
     @Test
     void overwritesOfEqualSizeWriteAtMostATenthMore() throws RocksDBException {
-        long without = bytesWrittenByOverwrites(false);
+        assertAtMostATenthMore(5000, 1000, false);
+    }
+
+    @Test
+    @Tag("full")
+    void overwritesThatRenewATtlWriteAtMostATenthMore() throws RocksDBException {
+        assertAtMostATenthMore(100_000, 50, true);
+    }
+
+    private void assertAtMostATenthMore(int rows, int rowBytes, boolean renewsTtl) throws RocksDBException {
+        long without = bytesWrittenByOverwrites(rows, rowBytes, renewsTtl, false);
         store.close();
-        long with = bytesWrittenByOverwrites(true);
+        long with = bytesWrittenByOverwrites(rows, rowBytes, renewsTtl, true);
+        System.out.println("overwrites wrote " + with + " bytes with the rule, and " + without + " without it");
         assertTrue(with <= 1.1 * without, with + " bytes instead of " + without);
     }
 
-    private long bytesWrittenByOverwrites(boolean reclaims) throws RocksDBException {
-        open("rows-" + reclaims, 16 * MB, 0, "");
-        flush(IntStream.range(0, 5000), 1000);
+    private long bytesWrittenByOverwrites(int rows, int rowBytes, boolean renewsTtl, boolean reclaims)
+            throws RocksDBException {
+        open("rows-" + reclaims, 32 * MB, 0, "");
+        int[] deadlines = IntStream.range(0, renewsTtl ? rows : 0).toArray();
+        write(Family.EXPIRES, IntStream.of(deadlines), 0);
+        flush(IntStream.range(0, rows), rowBytes);
         SplittableRandom keys = new SplittableRandom(2);
         for (int second = 1; second <= 300; second++) {
-            write(Family.ROWS, keys.ints(100, 0, 5000), 1000);
+            int[] updated = keys.ints(rows / 50, 0, rows).distinct().toArray();
+            write(Family.ROWS, IntStream.of(updated), rowBytes);
+            if (renewsTtl) {
+                write(Family.EXPIRES, IntStream.of(updated).map(key -> deadlines[key]), DELETED);
+                for (int key : updated) {
+                    deadlines[key] = second * rows + key;
+                }
+                write(Family.EXPIRES, IntStream.of(updated).map(key -> deadlines[key]), 0);
+            }
             if (second % 10 == 0) {
                 store.flush();
             }
