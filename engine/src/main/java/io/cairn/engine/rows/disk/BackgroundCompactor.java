@@ -232,8 +232,10 @@ final class BackgroundCompactor {
         boolean isComplete = isIdle && isTopHeavy(state);
         List<Part> parts = isComplete ? ranges(state).all() : worthwhile;
         if (parts.stream()
-                .anyMatch(part ->
-                        CompactionPass.fits(state.files.inputs(part.from(), part.to()), spareBytes.getAsLong()))) {
+                .filter(part -> part.bytes() <= spareBytes.getAsLong()) // listing the inputs costs more
+                .anyMatch(part -> CompactionPass.fits(
+                        state.files.inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family())),
+                        spareBytes.getAsLong()))) {
             buffer.flush();
             state.nextPassMillis = nowMillis + BUSY_PASS_MILLIS;
             pass = new CompactionPass(writer, parts, () -> isComplete && !isIdle());

@@ -78,7 +78,7 @@ final class CompactionPass {
     long compactNext(FamilyFiles files, long spareBytes, boolean isIdle) {
         Part part = parts.remove();
         doneBytes += part.bytes();
-        List<Sst> inputs = files.inputs(part.from(), part.to());
+        List<Sst> inputs = files.inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family()));
         // RocksDB moves a file that overlaps no other into the last level with its tombstones.
         boolean rewritesLastLevel = collectsBlobs
                 || inputs.stream().anyMatch(file -> file.deletions() > 0 && file.overlaps(part.from(), part.to()));
@@ -103,8 +103,9 @@ final class CompactionPass {
             writer.collectingBlobs(spareBytes - bytes, compaction);
             return bytes + (long) ((double) files.blobBytes() * bytes / Math.max(1, files.sum(Sst::bytes)));
         }
+        long before = writer.compactedBytes();
         compaction.run();
         writer.adjustBlobCollection();
-        return bytes;
+        return Math.min(bytes, writer.compactedBytes() - before); // the counter includes automatic compactions
     }
 }

@@ -32,6 +32,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 import org.rocksdb.SstFileMetaData;
+import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
@@ -429,6 +430,24 @@ public final class RocksWriter implements AutoCloseable {
             }
             compactionBytes = fitting;
         });
+    }
+
+    /** The current limit on the size of one compaction. */
+    public synchronized long maxCompactionBytes(Family family) {
+        long[] bytes = {compactionBytes};
+        database.work(
+                "read its options",
+                db -> bytes[0] = Math.min(bytes[0], database.tuning().maxCompactionBytes(family)));
+        return bytes[0];
+    }
+
+    /** The bytes that all compactions have read. */
+    public long compactedBytes() {
+        long[] bytes = {0};
+        database.work(
+                "read its statistics",
+                db -> bytes[0] = database.tuning().statistics().getTickerCount(TickerType.COMPACT_READ_BYTES));
+        return bytes[0];
     }
 
     /**

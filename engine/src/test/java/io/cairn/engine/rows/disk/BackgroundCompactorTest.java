@@ -277,9 +277,24 @@ final class BackgroundCompactorTest {
         assertEquals(files, store.files());
     }
 
+    @Test
+    void aFileThatSpansAllKeysDoesNotMakeARangeNeedSpaceForAllFiles() {
+        open(
+                "rows",
+                MB / 2,
+                0,
+                "disable_auto_compactions=true;max_bytes_for_level_base=4000000;max_compaction_bytes=3000000");
+        writeFiles(20, 0);
+        store.compact();
+        flush(IntStream.range(0, FILE_ROWS).map(i -> 20 * i), DELETED);
+        spareBytes = 15 * MB;
+        assertEquals(Result.OK, compactManually());
+        assertEquals(19e6, (double) store.fileBytes(), 0.2e6);
+    }
+
     private Result compactManually() {
         assertTrue(store.manualCompaction().start());
-        idle(1);
+        idle(2); // a store counts as busy after its start, so 16 MB take a second
         assertFalse(status().isInProgress());
         return status().result();
     }
