@@ -86,7 +86,9 @@ public final class ConfigText {
             boolean isUtf8 = Arrays.equals(text.getBytes(StandardCharsets.UTF_8), line);
             texts.add(isUtf8 ? text : new String(line, StandardCharsets.ISO_8859_1));
         }
-        texts.remove(texts.size() - 1); // the empty text after the last line ending
+        if (texts.get(texts.size() - 1).isEmpty()) {
+            texts.remove(texts.size() - 1); // the empty text after the last line ending
+        }
         return texts;
     }
 

@@ -50,6 +50,7 @@ public final class Configuration {
     private final List<String> warnings = new ArrayList<>();
     private final Map<String, String> renamedCommands = new LinkedHashMap<>();
     private final List<UserLine> userLines = new ArrayList<>();
+    private final Map<Directive, ConfigLine> origins = new ConcurrentHashMap<>();
     private final boolean isEmbedded;
     private final Object rereading = new Object(); // guards the state of the loader
     private volatile Supplier<List<String>> users = List::of;
@@ -57,7 +58,6 @@ public final class Configuration {
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
     private volatile Consumer<Configuration> loader = again -> {};
-    private volatile BooleanSupplier keepsPasswordLine = () -> false;
     private volatile BooleanSupplier hasJoinedGroup = () -> false;
 
     /** Creates a configuration with the default values. */
@@ -186,13 +186,19 @@ public final class Configuration {
         return again;
     }
 
-    /** Sets the condition under which CONFIG REWRITE keeps the line of a {@code requirepass} that has been cleared. */
-    public void keepPasswordLineIf(BooleanSupplier condition) {
-        keepsPasswordLine = condition;
+    /** The last line or option that has set a directive at startup, or null if there is none. */
+    public @Nullable ConfigLine origin(Directive directive) {
+        return origins.get(directive);
     }
 
-    boolean keepsPasswordLine() {
-        return text(Directives.REQUIREPASS).isEmpty() && keepsPasswordLine.getAsBoolean();
+    void origin(Directive directive, ConfigLine line) {
+        origins.put(directive, line);
+    }
+
+    /** Whether the source of a line is the file that CONFIG REWRITE writes. */
+    public boolean isMainFile(String source) {
+        Path main = file;
+        return main != null && main.toString().equals(source);
     }
 
     /** Finds a directive by name or alias, ignoring case; null if there is none. */

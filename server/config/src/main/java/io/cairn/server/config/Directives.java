@@ -433,6 +433,11 @@ public final class Directives {
     public static final Directive REQUIREPASS = SECURITY.directive(Kind.TEXT, "requirepass", "")
             .secret()
             .doc("Password of the default user; empty for none.");
+    public static final Directive REQUIREPASS_HASHES = SECURITY.directive(Kind.TEXT, "requirepass-hashes", "")
+            .fixed()
+            .secret()
+            .doc(
+                    "Takes the place of an empty requirepass: SHA-256 hashes separated by commas, or none to accept no password. CONFIG REWRITE writes it if there is an aclfile and an ACL command has replaced the password of requirepass.");
     public static final Directive ACLFILE = SECURITY.directive(Kind.TEXT, "aclfile", "")
             .fixed()
             .doc(

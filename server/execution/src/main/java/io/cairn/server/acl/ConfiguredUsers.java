@@ -1,5 +1,6 @@
 package io.cairn.server.acl;
 
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -9,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  *
  * @param rules the result of {@link User#toString} by name; it includes {@code default}, with {@code requirepass} applied
- * @param passwordHash the hash of {@code requirepass}, or null if that is not set
+ * @param requiredHashes the hash of {@code requirepass}, or else {@code requirepass-hashes}, or null if neither is set
  */
 public record ConfiguredUsers(
         Map<String, String> rules,
         DefaultLine defaultLine,
-        @Nullable String passwordHash) {
+        @Nullable List<String> requiredHashes) {
     /** How the files define {@code default}. */
     public enum DefaultLine {
         OMITTED,

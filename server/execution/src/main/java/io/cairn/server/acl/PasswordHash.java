@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  *
  * <p><i>Immutable.</i>
  */
-final class PasswordHash {
+public final class PasswordHash {
     private static final Pattern HASH = Pattern.compile("[0-9a-f]{64}");
 
     private PasswordHash() {}
@@ -20,7 +20,8 @@ final class PasswordHash {
         return of(password.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    static String of(byte[] password) {
+    /** Hashes a password. */
+    public static String of(byte[] password) {
         try {
             return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
         } catch (NoSuchAlgorithmException e) {

@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
  * password.
  *
  * <p>{@code requirepass} is the password of {@code default}. While it is set, a configuration line or ACL file that
- * leaves {@code default} without a password does not open the server. ACL SETUSER does, and also clears
- * {@code requirepass}.
+ * leaves {@code default} without a password does not open the server. ACL SETUSER with {@code nopass} does, and also
+ * clears {@code requirepass}; see {@link RequiredPasswords}.
  *
  * <p>{@link #begin} must load the configured users before clients authenticate.
  *
@@ -105,7 +105,7 @@ public final class Users implements AutoCloseable {
         } catch (AclException e) {
             throw new ConfigException(e.reason());
         }
-        forgetPassword();
+        updateRequiredPasswords();
         configuration.users(this::configurationLines, this::password);
     }
 
@@ -141,17 +141,21 @@ public final class Users implements AutoCloseable {
         rules.put(
                 DEFAULT,
                 guarded(line == null ? everything(known()) : line, source).toString());
-        String password = source.text(Directives.REQUIREPASS);
         return new ConfiguredUsers(
                 Map.copyOf(rules),
                 line == null ? DefaultLine.OMITTED : line.isOpen() ? DefaultLine.NOPASS : DefaultLine.PROTECTED,
-                password.isEmpty() ? null : PasswordHash.of(password.getBytes(StandardCharsets.UTF_8)));
+                RequiredPasswords.of(source));
     }
 
     /** Returns every error that {@link #begin} could stop at. Call it instead of {@link #begin}. */
     public synchronized List<String> errors() {
         commands = new KnownCommands(table.get());
         List<String> errors = new ArrayList<>();
+        try {
+            RequiredPasswords.of(configuration);
+        } catch (ConfigException e) {
+            errors.add(String.valueOf(e.getMessage()));
+        }
         Map<String, String> sources = new HashMap<>();
         for (UserLine line : configuration.userLines()) {
             try {
@@ -252,31 +256,27 @@ public final class Users implements AutoCloseable {
         draft.apply("resetpass");
         draft.apply(value.isEmpty() ? "nopass" : rule(value));
         become(DEFAULT, draft.user());
+        configuration.note(Directives.REQUIREPASS_HASHES, "");
     }
 
     private static String rule(String password) {
         return ">" + new String(password.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
     }
 
-    /** Adds the {@code requirepass} password to a definition of {@code default} that has none. */
+    /** Adds the {@link RequiredPasswords} to a definition of {@code default} that has none. */
     private User guarded(User user, Configuration source) {
-        String password = source.text(Directives.REQUIREPASS);
-        if (password.isEmpty() || !user.isOpen()) {
+        List<String> hashes = RequiredPasswords.of(source);
+        if (hashes == null || !user.isOpen()) {
             return user;
         }
         UserDraft draft = UserDraft.of(user, opensChannels());
-        draft.apply(rule(password));
+        draft.apply("resetpass");
+        hashes.forEach(hash -> draft.apply("#" + hash));
         return draft.user();
     }
 
-    /** Clears {@code requirepass} if it is no longer a password of {@code default}. */
-    private void forgetPassword() {
-        String password = configuration.text(Directives.REQUIREPASS);
-        User user = Objects.requireNonNull(first.user());
-        String hash = PasswordHash.of(password.getBytes(StandardCharsets.UTF_8));
-        if (!password.isEmpty() && !user.hashes().contains(hash)) {
-            configuration.note(Directives.REQUIREPASS, "");
-        }
+    private void updateRequiredPasswords() {
+        RequiredPasswords.follow(Objects.requireNonNull(first.user()), configuration);
     }
 
     // ---- ACL
@@ -315,7 +315,7 @@ public final class Users implements AutoCloseable {
             throw new AclException(heap.storedLimitText());
         }
         become(name, changed);
-        forgetPassword();
+        updateRequiredPasswords();
     }
 
     /**
@@ -327,7 +327,7 @@ public final class Users implements AutoCloseable {
     public synchronized void define(String name, @Nullable String rules) {
         if (rules != null) {
             become(UserDraft.name(name.getBytes(StandardCharsets.UTF_8)), parse(rules));
-            forgetPassword();
+            updateRequiredPasswords();
         } else if (name.equals(DEFAULT)) {
             throw new AclException("The 'default' user cannot be removed");
         } else {
@@ -372,7 +372,7 @@ public final class Users implements AutoCloseable {
         Map<String, User> next = AclFile.read(file(), known(), opensChannels()); // may be slow, so outside the lock
         synchronized (this) {
             replace(next);
-            forgetPassword();
+            updateRequiredPasswords();
         }
     }
 
@@ -438,15 +438,17 @@ public final class Users implements AutoCloseable {
 
     /**
      * The user lines for CONFIG REWRITE. They omit an unrestricted {@code default} whose only password, if any, is
-     * {@code requirepass}.
+     * {@code requirepass}, unless an included file defines that user and would restore its passwords.
      */
     private List<String> configurationLines() {
         if (haveFile()) {
             return List.of();
         }
+        boolean isIncluded = configuration.userLines().stream()
+                .anyMatch(line -> line.name().equals(DEFAULT) && !configuration.isMainFile(line.source()));
         List<String> lines = new ArrayList<>();
         for (Account account : accounts.values()) {
-            if (account != first || !isPlain(Objects.requireNonNull(first.user()))) {
+            if (account != first || isIncluded || !isPlain(Objects.requireNonNull(first.user()))) {
                 lines.add(QuotedRules.of(account));
             }
         }

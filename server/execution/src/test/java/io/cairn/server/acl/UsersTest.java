@@ -27,8 +27,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how ACL users are loaded from files and saved to them. */
 class UsersTest {
@@ -119,6 +122,82 @@ class UsersTest {
         users.change(bytes("default"), List.of(bytes("nopass")));
         assertTrue(users.first().isOpen());
         assertEquals("", configuration.text(Directives.REQUIREPASS));
+    }
+
+    private Users restart() throws IOException {
+        return load(Files.readString(directory.resolve("redis.conf")));
+    }
+
+    private static void changeDefault(Users users, String rules) {
+        for (String rule : rules.split(" ", -1)) {
+            users.change(bytes("default"), List.of(bytes(rule)));
+        }
+    }
+
+    private static void assertOnlySecret(Users users) {
+        assertEquals(
+                List.of(true, false, false), List.of(takes(users, "secret"), takes(users, "old"), takes(users, "any")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {">secret <old", "<old >secret", "resetpass >other " + SECRET, ">any <old >secret <any"})
+    void anAclFileThatReliesOnRequirepassKeepsItsSuccessor(String rules) throws IOException {
+        Files.writeString(directory.resolve("secret.conf"), "requirepass old\n");
+        for (String acl : List.of("", "user default on nopass ~* &* +@all\n")) {
+            for (String lines :
+                    List.of("requirepass old", "include secret.conf", "requirepass any\ninclude secret.conf")) {
+                Files.writeString(directory.resolve("users.acl"), acl);
+                Users users = load("aclfile users.acl\n" + lines + "\n");
+                changeDefault(users, rules);
+                users.load();
+                assertOnlySecret(users);
+                assertEquals(List.of("requirepass \"\""), rewritten());
+                assertOnlySecret(restart());
+            }
+        }
+    }
+
+    @Test
+    void aUserWithoutPasswordsStaysClosedUntilItIsOpenedOnPurpose() throws IOException {
+        Files.writeString(directory.resolve("users.acl"), "");
+        for (Consumer<Users> open :
+                List.<Consumer<Users>>of(users -> changeDefault(users, "nopass"), users -> set(""))) {
+            changeDefault(load("aclfile users.acl\nrequirepass old\n"), "<old");
+            rewritten();
+            Users users = restart();
+            assertFalse(takes(users, "old"));
+            open.accept(users);
+            users.load();
+            assertTrue(users.first().isOpen());
+            assertEquals(List.of(), rewritten());
+            assertTrue(restart().first().isOpen());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"requirepass old", "user default on >old ~* &* +@all"})
+    void anIncludedFileDoesNotRestoreARevokedPassword(String included) throws IOException {
+        Files.writeString(directory.resolve("secret.conf"), included);
+        load("requirepass old\ninclude secret.conf\n");
+        set("secret");
+        rewritten();
+        assertOnlySecret(restart());
+    }
+
+    @Test
+    void refusesInvalidHashesWithoutRevealingThem() {
+        String refusal = refusal("requirepass-hashes s3cret");
+        assertTrue(refusal.startsWith("requirepass-hashes: ") && !refusal.contains("s3cret"), refusal);
+    }
+
+    @Test
+    void aRewriteKeepsALastLineWithoutALineEnd() throws IOException {
+        Files.writeString(directory.resolve("secret.conf"), "requirepass secret");
+        load("include secret.conf");
+        rewritten();
+        assertEquals(
+                "include secret.conf",
+                Files.readAllLines(directory.resolve("redis.conf")).get(0));
     }
 
     private void set(String password) {

@@ -96,7 +96,7 @@ final class ConfiguredSettings {
         Map<String, String> rules = new HashMap<>(loaded.rules());
         // Baselines have the requirepass of the files, which may differ from the one in effect.
         rules.put(Users.DEFAULT, Objects.requireNonNull(users.rules().get(Users.DEFAULT)));
-        users(new ConfiguredUsers(rules, users.defaultLine(), users.passwordHash()));
+        users(new ConfiguredUsers(rules, users.defaultLine(), users.requiredHashes()));
         return loaded;
     }
 
@@ -110,16 +110,26 @@ final class ConfiguredSettings {
         return values.get(setting);
     }
 
-    /** The hash of {@code requirepass} in the files, or null. */
+    /** The hash of {@code requirepass} in the files, or the hashes that replace it, or null. */
     @Nullable
     String passwordHash() {
-        return users.passwordHash();
+        List<String> hashes = users.requiredHashes();
+        return hashes == null ? null : String.join(",", hashes);
+    }
+
+    /** The same hashes as rules. */
+    List<String> requiredPasswords() {
+        List<String> hashes = users.requiredHashes();
+        return hashes == null
+                ? List.of()
+                : hashes.stream().map(hash -> "#" + hash).toList();
     }
 
     /** Whether the files leave the passwords of {@code default} to {@code requirepass}. */
     boolean usesRequirepass() {
-        boolean hasPassword =
-                passwordHash() != null || !running.text(Directives.REQUIREPASS).isEmpty();
+        boolean hasPassword = passwordHash() != null
+                || !running.text(Directives.REQUIREPASS).isEmpty()
+                || !running.text(Directives.REQUIREPASS_HASHES).isEmpty();
         return users.defaultLine() == DefaultLine.OMITTED || (users.defaultLine() == DefaultLine.NOPASS && hasPassword);
     }
 
@@ -131,7 +141,8 @@ final class ConfiguredSettings {
             return value;
         }
         List<String> passwords = UserRules.passwords(shared);
-        return UserRules.isOpen(shared) || passwords.contains("#" + passwordHash())
+        List<String> required = requiredPasswords();
+        return UserRules.isOpen(shared) || (!required.isEmpty() && passwords.containsAll(required))
                 ? value
                 : UserRules.withPasswords(value, passwords);
     }

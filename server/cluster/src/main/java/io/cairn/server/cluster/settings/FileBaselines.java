@@ -132,9 +132,9 @@ final class FileBaselines {
         if (!setting.equals(SettingsDocument.DEFAULT_USER) || files.passwordHash() == null || !isPasswordEdited()) {
             return false;
         }
-        String password = "#" + files.passwordHash();
-        return !UserRules.passwords(files.value(setting)).contains(password)
-                && !UserRules.passwords(shared.value()).contains(password);
+        List<String> required = files.requiredPasswords();
+        return !UserRules.passwords(files.value(setting)).containsAll(required)
+                && !UserRules.passwords(shared.value()).containsAll(required);
     }
 
     /** Records that the files are not newer than the shared value. */

@@ -41,9 +41,6 @@ final class LiveSettings {
 
     void users(Users loaded) {
         users = loaded;
-        // A shared password has no plaintext that CONFIG REWRITE could save, and files without any would open the node.
-        configuration.keepPasswordLineIf(
-                () -> loaded.haveFile() && !loaded.first().isOpen());
     }
 
     Users users() {
@@ -63,8 +60,7 @@ final class LiveSettings {
     }
 
     Setting replicationUser() {
-        String name = configuration.text(Directives.MASTERUSER);
-        return Setting.user(name.isEmpty() ? Users.DEFAULT : name);
+        return Setting.user(PasswordSource.replicationUser(configuration));
     }
 
     /** All users, or none until they are loaded. */
