@@ -346,7 +346,8 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                 "This replica is far behind its primary, and has " + snapshot.number("link_catch_up_bytes") / MIB
                         + " MB left to catch up"
                         + (seconds < 0 ? "." : ", which takes about " + Units.span(seconds) + "."),
-                "Wait, and stop no other node of the shard. If the amount does not shrink, the network or this machine is"
+                "Wait, and stop no other node of the " + shardOrGroup(snapshot)
+                        + ". If the amount does not shrink, the network or this machine is"
                         + " too slow for the write rate.");
     }
 
@@ -406,7 +407,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             warning(
                     found,
                     "replica_unfollowable",
-                    "This node could not follow a replica of its shard if that were promoted ("
+                    "This node could not follow another node after a failover or a restart ("
                             + snapshot.text("unfollowable_replica_reason") + ").",
                     "Give all nodes the same passwords, masteruser and masterauth, and open their client ports to each other.");
         }
@@ -434,6 +435,9 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             consequence = "writes would not resume without the members " + snapshot.text("quorum_failover_lacks");
             remedy =
                     "Start or repair them, or attach a new replica in their place. INFO replication shows why a connected replica does not count.";
+        } else if (obstacle.equals("too_few_voters") && snapshot.has("group_enabled")) {
+            consequence = "the group would have no majority to elect a successor";
+            remedy = "Start the members that are down, or add nodes with cairn group create until there are three.";
         } else if (obstacle.equals("too_few_voters")) {
             consequence = "the cluster would have no majority to elect a successor";
             remedy =
@@ -447,6 +451,10 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             remedy = "Start or add a replica that may be promoted, and wait for its resync.";
         }
         warning(found, "failover_impossible", "If this primary failed now, " + consequence + ".", remedy);
+    }
+
+    private static String shardOrGroup(InfoValues snapshot) {
+        return snapshot.has("group_enabled") ? "group" : "shard";
     }
 
     private static void joining(InfoValues snapshot, List<Problem> found) {
@@ -463,7 +471,8 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "replica_not_counting",
                     "This replica does not count for min-replicas-to-ack (" + snapshot.text("not_counting_reason")
                             + ").",
-                    "Stop no other node of the shard until it has caught up. If this persists, see its other problems and its line in the primary's INFO replication.");
+                    "Stop no other node of the " + shardOrGroup(snapshot)
+                            + " until it has caught up. If this persists, see its other problems and its line in the primary's INFO replication.");
         }
     }
 
@@ -715,7 +724,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                             "index_loading",
                             name + " is not ready yet after the start or resync of this replica ("
                                     + index.number("percent") + " % done).",
-                            "Wait, and stop no other node of the shard.");
+                            "Wait, and stop no other node of the " + shardOrGroup(snapshot) + ".");
                 }
             } else if (index.number("unready_seconds") >= STALE_SECONDS && reported.add("building")) {
                 warning(

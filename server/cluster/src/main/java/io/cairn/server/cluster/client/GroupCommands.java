@@ -7,6 +7,7 @@ import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.settings.PasswordSource;
 import io.cairn.server.cluster.settings.SettingsCommands;
 import io.cairn.server.cluster.settings.SettingsOwner;
 import io.cairn.server.command.Call;
@@ -61,6 +62,8 @@ public final class GroupCommands {
                         .flags(Flag.EXCLUSIVE, Flag.PREEMPTS))
                 .sub(ClusterCommands.change("failover", -2, call -> ClusterCommands.failover(call, control())))
                 .sub(ClusterCommands.change("writes-after", 3, this::writesAfter))
+                .sub(Command.of("password-source", 3, this::passwordSource)
+                        .flags(Flag.STALE, Flag.ADMIN, Flag.NOSCRIPT, Flag.OFF_LOOP))
                 .sub(read("settings", call -> settings.list()).flags(Flag.ADMIN, Flag.NOSCRIPT))
                 .sub(read("sources", call -> settings.sources()).flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.OFF_LOOP))
                 .sub(ClusterCommands.change("reset-settings", -3, settings::reset)
@@ -82,6 +85,8 @@ public final class GroupCommands {
                         "    Return the ID by which other nodes know this one.",
                         "NODES",
                         "    Describe each known node on one line, in the format of CLUSTER NODES.",
+                        "PASSWORD-SOURCE <username>",
+                        "    Return whether a restart takes the user's password from 'arguments' or from 'files'.",
                         "REPLICATE <node-id>",
                         "    Make this node a replica of the group's primary.",
                         "RESET-SETTINGS ALL | DIRECTIVE <name> | USER <name>",
@@ -113,6 +118,12 @@ public final class GroupCommands {
     private Reply ok(Consumer<ClusterControl> change) {
         change.accept(control());
         return Reply.OK;
+    }
+
+    private Reply passwordSource(Call call) {
+        control();
+        String user = new String(call.arg(2), StandardCharsets.UTF_8);
+        return Reply.bulk(PasswordSource.isArgument(configuration, user) ? "arguments" : "files");
     }
 
     private Reply writesAfter(Call call) {

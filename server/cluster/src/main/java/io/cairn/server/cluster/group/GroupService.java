@@ -13,6 +13,7 @@ import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
+import io.cairn.server.cluster.settings.PasswordSource;
 import io.cairn.server.cluster.settings.SettingsComparison;
 import io.cairn.server.cluster.settings.SettingsReplication;
 import io.cairn.server.cluster.settings.SharedSettings;
@@ -63,7 +64,9 @@ public final class GroupService implements PrimaryRoute {
     private final Engine engine;
     private final Replication replication;
     private final Sessions sessions;
+    private final Users users;
     private final UsersDigest usersDigest;
+    private final EmptyNodeJoin emptyNodeJoin;
     private final ReplicaReads reads;
     private final int processToken;
     private final @Nullable SettingsReplication sharing;
@@ -96,7 +99,9 @@ public final class GroupService implements PrimaryRoute {
         this.engine = engine;
         this.replication = replication;
         this.sessions = sessions;
+        this.users = users;
         usersDigest = new UsersDigest(users);
+        emptyNodeJoin = new EmptyNodeJoin(cluster, engine);
         processToken = cluster.random().nextInt(1, 1 << Short.SIZE);
         reads = new ReplicaReads(configuration, engine, replication);
         sharing = shared == null || shared.isDetached()
@@ -145,6 +150,7 @@ public final class GroupService implements PrimaryRoute {
         }
         if (sharing != null) {
             sharing.start();
+            emptyNodeJoin.start();
         }
         cluster.beforeFollowing(this::stepDown);
         cluster.control().follow(topology -> update());
@@ -323,6 +329,8 @@ public final class GroupService implements PrimaryRoute {
             fields.add("group_max_clients", Sessions.guestLimit(configuration.number(Directives.MAXCLIENTS)));
         }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
+        fields.add("group_bus_port", now.myself().busPort());
+        addLocalPasswords(fields);
         addSuccession(fields);
         List<String> duplicates = cluster.groupBus().duplicateIds();
         if (!duplicates.isEmpty()) {
@@ -336,6 +344,18 @@ public final class GroupService implements PrimaryRoute {
             }
         }
         comparison.addTo(fields, cluster.groupBus().own().usersDigest(), others);
+    }
+
+    /** Says why a new password of {@code default} on the primary would not reach the other members. */
+    private void addLocalPasswords(InfoSection.Fields fields) {
+        if (users.first().isOpen()) {
+            return;
+        }
+        if (sharing == null) {
+            fields.add("group_password_local", "not_sharing");
+        } else if (PasswordSource.replicationUser(configuration).equals(Users.DEFAULT)) {
+            fields.add("group_password_local", "replication_user");
+        }
     }
 
     private void addSuccession(InfoSection.Fields fields) {
@@ -359,6 +379,7 @@ public final class GroupService implements PrimaryRoute {
         }
         discovery.close();
         relays.close();
+        emptyNodeJoin.close();
         if (sharing != null) {
             sharing.close();
         }

@@ -139,7 +139,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         engine.janitor().scrubber().include(path.toString(), file::scrub);
         SourceAddress source = new SourceAddress(() -> configuration.text(Directives.SOURCE_ADDRESS));
         memberChecks = new MemberChecks(
-                configuration, () -> control().topology(), this::settings, source, tls, engine.context());
+                configuration, () -> control().topology(), this::settings, groupBus, source, tls, engine.context());
         network = new BusNetwork(
                 () -> configuration.number(ClusterDirectives.LINK_LIMIT),
                 source,
