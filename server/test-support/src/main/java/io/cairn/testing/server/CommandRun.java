@@ -9,9 +9,12 @@ import com.google.gson.JsonObject;
 import com.google.gson.Strictness;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * One in-process run of {@code cairn} and its output.
@@ -27,6 +30,17 @@ public record CommandRun(int status, String out, String messages) {
                 Console.of("cairn", out, messages),
                 Arrays.stream(args).map(Object::toString).toArray(String[]::new));
         return new CommandRun(status, out.toString(UTF_8), messages.toString(UTF_8));
+    }
+
+    /** Runs the command with {@code --askpass}. It replaces the standard input of this process meanwhile. */
+    public static synchronized CommandRun withPassword(String password, Object... args) {
+        InputStream former = System.in;
+        System.setIn(new ByteArrayInputStream(password.getBytes(UTF_8)));
+        try {
+            return of(Stream.concat(Arrays.stream(args), Stream.of("--askpass")).toArray());
+        } finally {
+            System.setIn(former);
+        }
     }
 
     /** Asserts the exit status. */

@@ -3,7 +3,10 @@ package io.cairn.server.join;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.ServerSession;
+import io.cairn.server.tool.ToolException;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
@@ -54,15 +57,29 @@ record Address(String host, int port) {
     /** Runs one command whose reply alternates between names and values. */
     Map<String, String> pairs(Login login, String... command) throws IOException {
         try (ServerSession session = login.connect(host, port)) {
-            session.send(command);
-            List<Object> reply = session.receiveAll();
-            Map<String, String> pairs = new HashMap<>();
-            for (int i = 0; i + 1 < reply.size(); i += 2) {
-                if (reply.get(i) instanceof byte[] name && reply.get(i + 1) instanceof byte[] value) {
-                    pairs.put(new String(name, StandardCharsets.UTF_8), new String(value, StandardCharsets.UTF_8));
-                }
+            return pairs(session, command);
+        }
+    }
+
+    /** The same on an open session. */
+    static Map<String, String> pairs(ServerSession session, String... command) throws IOException {
+        session.send(command);
+        List<Object> reply = session.receiveAll();
+        Map<String, String> pairs = new HashMap<>();
+        for (int i = 0; i + 1 < reply.size(); i += 2) {
+            if (reply.get(i) instanceof byte[] name && reply.get(i + 1) instanceof byte[] value) {
+                pairs.put(new String(name, StandardCharsets.UTF_8), new String(value, StandardCharsets.UTF_8));
             }
-            return pairs;
+        }
+        return pairs;
+    }
+
+    /** Resolves the host, because MEET takes only an IP address. */
+    String ip() throws ToolException {
+        try {
+            return InetAddress.getByName(host).getHostAddress();
+        } catch (UnknownHostException e) {
+            throw new ToolException("cannot resolve " + host, "check the address", e);
         }
     }
 

@@ -6,8 +6,6 @@ import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -44,7 +42,7 @@ final class ClusterJoin {
         this.layout = layout;
         this.login = login;
         this.changes = changes;
-        survey = new Survey<>(layout.nodes(), node -> NodeView.of(node, login));
+        survey = new Survey<>(layout.nodes(), new GroupInvitation(layout, login)::view);
         Map<String, Address> byId = new HashMap<>();
         for (NodeView node : survey.answers()) {
             NodeView first = survey.answers().get(0);
@@ -203,14 +201,18 @@ final class ClusterJoin {
                 .orElse(null);
         if (cluster == null) {
             survey.all();
-            throw new Pending("a cluster that covers all slots; it is created only from new or restored nodes");
+            throw new Pending(
+                    node.isGroup()
+                            ? "the group to have a primary"
+                            : "a cluster that covers all slots; it is created only from new or restored nodes");
         }
         if (cluster.isRestored()) {
             requireDisjointRestores();
         }
         if (!node.isNew() && !node.isRelatedTo(cluster)) {
             throw new ToolException(
-                    node.address() + " holds data or belongs to another cluster than " + cluster.address(),
+                    node.address() + " holds data or belongs to another " + (node.isGroup() ? "group" : "cluster")
+                            + " than " + cluster.address(),
                     "check the addresses, or start it with an empty directory");
         }
         NodeView stranger = null;
@@ -225,7 +227,7 @@ final class ClusterJoin {
             }
         }
         if (stranger != null) {
-            throw new Pending(node.address() + " to reach " + stranger.address() + " on its cluster bus port "
+            throw new Pending(node.address() + " to reach " + stranger.address() + " on its bus port "
                     + stranger.myself().busPort());
         }
     }
@@ -247,16 +249,10 @@ final class ClusterJoin {
 
     void meet(NodeView node, NodeView other) throws IOException {
         Address address = other.address();
-        String ip;
-        try {
-            ip = InetAddress.getByName(address.host()).getHostAddress();
-        } catch (UnknownHostException e) {
-            throw new ToolException("cannot resolve " + address.host(), "check the address", e);
-        }
         change(
                 node,
                 "MEET",
-                ip,
+                address.ip(),
                 Integer.toString(address.port()),
                 Integer.toString(other.myself().busPort()));
     }
@@ -270,14 +266,18 @@ final class ClusterJoin {
         }
         List<NodeView> members = survey.of(shard);
         if (members.stream().anyMatch(NodeView::followsOwner)) {
-            throw new Pending("the shard of " + shard.get(0) + " to elect a primary");
+            throw new Pending(nameOf(shard) + " to elect a primary");
         }
         // A new node must not take the role from a primary that has replicas.
         return members.stream()
                 .filter(member -> member.myself().isPrimary() && !member.isStandby())
                 .min(Comparator.comparing(member -> members.stream()
                         .noneMatch(other -> member.id().equals(other.myself().primaryId()))))
-                .orElseThrow(() -> new Pending("a primary in the shard of " + shard.get(0)));
+                .orElseThrow(() -> new Pending("a primary in " + nameOf(shard)));
+    }
+
+    private String nameOf(List<Address> shard) {
+        return isGroup() ? "the group" : "the shard of " + shard.get(0);
     }
 
     private void follow(NodeView node, NodeView primary) throws IOException {

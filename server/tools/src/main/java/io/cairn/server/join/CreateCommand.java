@@ -181,19 +181,24 @@ public final class CreateCommand implements Callable<Integer> {
     }
 
     /** Returns if the node serves clients and, as a primary, could be replaced by any of its replicas. */
-    static void requireServing(NodeView node, int replicas) throws Pending {
+    private static void requireServing(NodeView node, int replicas) throws Pending {
         boolean knowsRoles = node.known().stream()
                 .noneMatch(other -> other.isPrimary() && other.slots().isEmpty());
         if (!knowsRoles || !node.info().text("cluster_state").equals("ok")) {
             throw new Pending(node.address() + " to report a healthy cluster");
         }
+        requireCounting(node, replicas);
+    }
+
+    /** Returns unless the node is a primary whose replicas do not count yet. */
+    static void requireCounting(NodeView node, int replicas) throws Pending {
         if (node.info().has("quorum_state")
                 && (!node.info().text("quorum_state").equals("ok")
                         || node.info().number("quorum_changing") == 1
                         || node.info().number("quorum_members") <= node.info().number("counting_replicas")
                         || node.info().number("counting_replicas") < Math.min(replicas, MIN_VOTERS - 1))) {
-            throw new Pending("the replicas of " + node.address() + " to count for " + ACKS
-                    + "; its INFO replication has the reason");
+            throw new Pending(
+                    "the replicas of " + node.address() + " to count for " + ACKS + "; cairn status shows the reason");
         }
     }
 
@@ -212,7 +217,7 @@ public final class CreateCommand implements Callable<Integer> {
                 boolean isInShard = primary.id().equals(node.id())
                         || primary.id().equals(node.myself().primaryId());
                 if (isInShard && !node.info().text(VOTERS).equals("members")) {
-                    throw new Pending(node.address() + " to report " + VOTERS + ":members");
+                    throw new Pending(node.address() + " to be ready for an election");
                 }
             }
         }

@@ -22,6 +22,7 @@ public final class GroupCommand {
         return new CommandLine(new GroupCommand())
                 .addSubcommand(new GroupCreateCommand(console))
                 .addSubcommand(new GroupHandoverCommand(console))
+                .addSubcommand(new GroupPasswordCommand(console))
                 .addSubcommand(new GroupRemoveCommand(console));
     }
 }

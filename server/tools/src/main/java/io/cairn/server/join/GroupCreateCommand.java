@@ -33,7 +33,8 @@ import picocli.CommandLine.TypeConversionException;
         footer = {
             "",
             "The servers need group-enabled yes. One of them may have data, and becomes the primary. The others must be"
-                    + " empty, replicas, or restored with --as-replica.",
+                    + " empty, replicas, or restored with --as-replica. With shared settings, log in with the current password,"
+                    + " even if the files of an empty node have an older one.",
             "",
             "It is safe to repeat: the command completes an interrupted run, and leaves a complete group as it is.",
             "",
@@ -75,7 +76,13 @@ final class GroupCreateCommand implements Callable<Integer> {
 
     private void checkSettings(Layout layout) throws IOException {
         for (Address node : layout.nodes()) {
-            InfoFields info = InfoFields.parse(node.call(login, "INFO", "cluster"));
+            InfoFields info;
+            try {
+                info = InfoFields.parse(node.call(login, "INFO", "cluster"));
+            } catch (IOException e) {
+                new GroupInvitation(layout, login).inviteIfRefused(node, e);
+                throw e;
+            }
             if (!info.isGroup()) {
                 throw new ToolException(
                         node

@@ -1,6 +1,7 @@
 package io.cairn.server.join;
 
 import io.cairn.server.tool.Console;
+import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
 import io.cairn.server.tool.LossTolerance;
 import io.cairn.server.tool.ServerAddress;
@@ -47,8 +48,7 @@ public final class GroupSetup {
                 for (NodeView other : all) {
                     if (!node.knows(other)) {
                         join.meet(node, other);
-                        throw new Rounds.Pending(
-                                node.address() + " to reach the cluster bus port of " + other.address());
+                        throw new Rounds.Pending(node.address() + " to reach the bus port of " + other.address());
                     }
                 }
             }
@@ -72,14 +72,40 @@ public final class GroupSetup {
         rounds.repeat(console, () -> {
             List<NodeView> all = joinAll();
             for (NodeView node : all) {
-                CreateCommand.requireServing(node, node.hasSlots() ? all.size() - 1 : 0);
+                requireRoles(node, all);
+                CreateCommand.requireCounting(node, node.hasSlots() ? all.size() - 1 : 0);
             }
             CreateCommand.requireMemberElections(all);
             all.forEach(node -> console.line("%s %s", node.hasSlots() ? "primary" : "replica", node.address()));
-            all.stream().filter(NodeView::hasSlots).forEach(primary -> warnAboutTolerance(primary, all));
+            all.stream().filter(NodeView::hasSlots).forEach(primary -> {
+                warnAboutTolerance(primary, all);
+                warnAboutAbsentNodes(primary, all);
+            });
         });
         if (layout.nodes().size() < MIN_VOTERS) {
             console.say("warning: a group fails over by itself only with three nodes");
+        }
+    }
+
+    /** Only the given nodes count, because a former primary that is down never announces another role. */
+    private static void requireRoles(NodeView node, List<NodeView> all) throws Rounds.Pending {
+        for (NodeView other : all) {
+            ListedNode seen = node.find(other.id());
+            if (seen == null || (seen.isPrimary() && seen.slots().isEmpty())) {
+                throw new Rounds.Pending(node.address() + " to learn the role of " + other.address());
+            }
+        }
+        if (!node.info().text("cluster_state").equals("ok")) {
+            throw new Rounds.Pending(node.address() + " to reach the primary and a majority of the group");
+        }
+    }
+
+    private void warnAboutAbsentNodes(NodeView primary, List<NodeView> all) {
+        for (ListedNode other : primary.known()) {
+            if (!other.isConnected() && all.stream().noneMatch(node -> node.id().equals(other.id()))) {
+                console.say("warning: " + other.address() + " is down; if it is gone for good, run cairn group remove "
+                        + other.address());
+            }
         }
     }
 

@@ -141,7 +141,9 @@ public final class JoinCommand implements Callable<Integer> {
             SentinelJoin.Group group = new SentinelJoin.Group(name, layout.nodes(), sentinels, downAfterMillis);
             new SentinelJoin(group, login, authenticated, console::say).join(self);
         } else if (!hadJoined
-                || !NodeView.of(self, login).isSettled(layout.nodes().size())) {
+                || !new GroupInvitation(layout, login)
+                        .view(self)
+                        .isSettled(layout.nodes().size())) {
             // Otherwise all nodes would keep querying each other.
             ClusterJoin join = new ClusterJoin(layout, login, console::say);
             if (join.isGroup()) {

@@ -2,6 +2,7 @@ package io.cairn.server.tool;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -31,6 +32,7 @@ public final class Login {
     private TlsOptions tls = new TlsOptions();
 
     private long timeoutMillis = Long.MAX_VALUE;
+    private List<String> secondLogin = List.of();
 
     void apply(ServerUri uri) {
         user = uri.user() == null ? user : uri.user();
@@ -52,6 +54,33 @@ public final class Login {
         copy.timeoutMillis = timeoutMillis;
         copy.apply(uri);
         return copy;
+    }
+
+    /** Whether an option or a URI has given the password. Call it before the first connection. */
+    public boolean hasPasswordArgument() {
+        return password != null;
+    }
+
+    /** If this is the login of that user, a server that refuses its password gets this one. Call it before connecting. */
+    public void alsoTry(String changedUser, String newPassword) {
+        if (changedUser.equals(user == null ? "default" : user)) {
+            secondLogin = List.of(changedUser, newPassword);
+        }
+    }
+
+    /** Connects with the same TLS options, but as another user. An empty name stands for {@code default}. */
+    public ServerSession connectAs(String host, int port, String name, String secret) throws IOException {
+        List<String> login = secret.isEmpty() ? List.of() : name.isEmpty() ? List.of(secret) : List.of(name, secret);
+        return ServerSession.open(host, port, tls, login, timeoutMillis);
+    }
+
+    /** The options with which redis-cli connects in the same way, without the password. */
+    public List<String> publicOptions() {
+        List<String> options = new ArrayList<>(tls.options());
+        if (user != null) {
+            options.addAll(List.of("--user", user));
+        }
+        return options;
     }
 
     boolean isSecure() {
@@ -77,11 +106,26 @@ public final class Login {
         if (port < 1 || port > MAX_PORT) {
             throw new ToolException("invalid port " + port, "give a port from 1 to " + MAX_PORT);
         }
-        return ServerSession.open(host, port, tls, credentials(), timeoutMillis);
+        return logIn(login -> ServerSession.open(host, port, tls, login, timeoutMillis));
     }
 
     ServerSession connect(Path socket) throws IOException {
-        return ServerSession.open(socket, credentials(), timeoutMillis);
+        return logIn(login -> ServerSession.open(socket, login, timeoutMillis));
+    }
+
+    private interface Connector {
+        ServerSession open(List<String> login) throws IOException;
+    }
+
+    private ServerSession logIn(Connector connector) throws IOException {
+        try {
+            return connector.open(credentials());
+        } catch (IOException e) {
+            if (secondLogin.isEmpty() || !RefusedException.isLoginRefusal(e)) {
+                throw e;
+            }
+            return connector.open(secondLogin);
+        }
     }
 
     /** The arguments of AUTH: none, the password, or the user and the password. */

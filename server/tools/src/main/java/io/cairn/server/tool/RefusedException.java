@@ -42,6 +42,15 @@ public final class RefusedException extends IOException {
         return error.contains("cluster support disabled") ? "; connect to a node of a cluster" : "";
     }
 
+    /** Whether a failure or one of its causes shows that a server is running, but does not accept the login. */
+    public static boolean isLoginRefusal(Throwable failure) {
+        if (failure instanceof RefusedException refused) {
+            return refused.error.matches("(WRONGPASS|NOAUTH|ERR AUTH) .*");
+        }
+        Throwable cause = failure.getCause();
+        return cause != null && isLoginRefusal(cause);
+    }
+
     /** The error reply without its leading dash. */
     public String error() {
         return error;

@@ -2,7 +2,10 @@ package io.cairn.server.tool;
 
 import io.cairn.server.tls.ClientTls;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
@@ -57,6 +60,31 @@ final class TlsOptions {
         copy.serverName = serverName;
         copy.isInsecure = isInsecure;
         return copy;
+    }
+
+    /** These options as arguments. */
+    List<String> options() {
+        List<String> options = new ArrayList<>(isEnabled ? List.of("--tls") : List.of());
+        new TreeMap<>(Map.of(
+                        "--cacert",
+                        caFile,
+                        "--cacertdir",
+                        caDirectory,
+                        "--cert",
+                        certificate,
+                        "--key",
+                        key,
+                        "--sni",
+                        serverName))
+                .forEach((name, value) -> {
+                    if (!value.isEmpty()) {
+                        options.addAll(List.of(name, value));
+                    }
+                });
+        if (isInsecure) {
+            options.add("--insecure");
+        }
+        return options;
     }
 
     synchronized void reload() {
