@@ -5,6 +5,7 @@ import io.cairn.platform.threads.Threads;
 import io.cairn.server.Main;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ListedNode;
+import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -25,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * The status of all nodes of a cluster, with the topology that one of them reports. The names of the components are the
  * members of the JSON output.
  *
- * @param health that of the worst node; a node that is down makes it critical
+ * @param health that of the worst node; a node that could not be queried makes it critical
  * @param nodes ordered by slots, each primary followed by its replicas
  * @param group null unless the nodes are a standalone group
  */
@@ -79,7 +81,7 @@ record ClusterStatus(
                     .orElse(HealthLevel.UNKNOWN);
             String state = info.text("cluster_state");
             return new ClusterStatus(
-                    worst == HealthLevel.DOWN || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
+                    worst.compareTo(HealthLevel.CRITICAL) > 0 || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
                     state,
                     info.number("cluster_slots_ok"),
                     members,
@@ -101,6 +103,8 @@ record ClusterStatus(
                 if (member.slotCount() > 0 && status.role().equals("primary")) {
                     primary = status;
                 }
+            } else if (member.health() == HealthLevel.REFUSED) {
+                answers.put(member.address(), GroupReport.of(InfoFields.parse(""))); // it may well count for the quorum
             }
         }
         return GroupStatus.of(primary, addresses, answers);
@@ -129,8 +133,9 @@ record ClusterStatus(
                 + (command.equals("GROUP")
                         ? "add a new one with cairn group create, and run cairn group remove " + node.id() + "."
                         : "run CLUSTER FORGET " + node.id() + " on all other nodes.");
+        String kind = command.toLowerCase(Locale.ROOT);
         if (!node.hasAddress()) {
-            return down(node, "The cluster does not know the address of this node.", remedy);
+            return down(node, "The " + kind + " does not know the address of this node.", remedy);
         }
         try (ServerSession session = server.connect(node.host(), node.port())) {
             NodeStatus status = NodeStatus.query(session, node.address());
@@ -141,20 +146,45 @@ record ClusterStatus(
                         new Problem(
                                 HealthLevel.CRITICAL,
                                 "marked_failed",
-                                "The node replies to clients, but the cluster considers it failed.",
-                                "If it has just restarted, wait. Otherwise check that its cluster bus port is reachable."));
+                                "The node replies to clients, but the " + kind + " considers it failed.",
+                                "If it has just restarted, wait. Otherwise check that its bus port is reachable."));
             }
             return member(node, status, problems);
         } catch (IOException e) {
+            if (RefusedException.isLoginRefusal(e)
+                    || (e instanceof RefusedException refused && refused.error().startsWith("NOPERM"))) {
+                return member(
+                        node,
+                        null,
+                        HealthLevel.REFUSED,
+                        List.of(new Problem(
+                                HealthLevel.CRITICAL,
+                                "login_refused",
+                                "The node is running, but refuses this login: " + Main.reason(e) + ".",
+                                "Give the user the same passwords and permissions on all nodes.")));
+            }
             return down(node, "The node could not be queried: " + Main.reason(e) + ".", remedy);
         }
     }
 
     private static Member down(ListedNode node, String description, String remedy) {
-        return member(node, null, List.of(new Problem(HealthLevel.CRITICAL, "unreachable", description, remedy)));
+        return member(
+                node,
+                null,
+                HealthLevel.DOWN,
+                List.of(new Problem(HealthLevel.CRITICAL, "unreachable", description, remedy)));
     }
 
-    private static Member member(ListedNode node, @Nullable NodeStatus status, List<Problem> problems) {
+    private static Member member(ListedNode node, NodeStatus status, List<Problem> problems) {
+        return member(
+                node,
+                status,
+                problems.isEmpty() ? status.health() : problems.get(0).severity(),
+                problems);
+    }
+
+    private static Member member(
+            ListedNode node, @Nullable NodeStatus status, HealthLevel health, List<Problem> problems) {
         return new Member(
                 node.id(),
                 node.address(),
@@ -162,9 +192,7 @@ record ClusterStatus(
                 node.primaryId(),
                 SlotRanges.text(node.slots()),
                 node.slots().cardinality(),
-                status == null
-                        ? HealthLevel.DOWN
-                        : problems.isEmpty() ? status.health() : problems.get(0).severity(),
+                health,
                 problems,
                 status);
     }

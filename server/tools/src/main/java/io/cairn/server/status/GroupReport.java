@@ -12,9 +12,14 @@ import org.jspecify.annotations.Nullable;
  * @param configuredAcks its own {@code min-replicas-to-ack}, or null in release 1.2
  * @param successorIds on a primary, the order in which it would hand over
  * @param roleChanges the latest one first
+ * @param passwordLocal why a new password of {@code default} would stay on this node, or null
  */
 record GroupReport(
-        long members, @Nullable Long configuredAcks, List<String> successorIds, List<RoleChange> roleChanges) {
+        long members,
+        @Nullable Long configuredAcks,
+        List<String> successorIds,
+        List<RoleChange> roleChanges,
+        @Nullable String passwordLocal) {
     /** A change of the primary. The time is when the node has learned of it. */
     record RoleChange(Instant time, long epoch, String from, String to, String reason) {}
 
@@ -34,6 +39,7 @@ record GroupReport(
                 info.number("quorum_members"),
                 info.optionalNumber("group_min_replicas_to_ack"),
                 successors.isEmpty() ? List.of() : List.of(successors.split(",", -1)),
-                changes);
+                changes,
+                info.values().get("group_password_local"));
     }
 }

@@ -56,10 +56,11 @@ record GroupStatus(
                         .map(id -> addresses.getOrDefault(id, id))
                         .toList(),
                 changes,
-                warnings(tolerance, answers));
+                warnings(tolerance, report, answers));
     }
 
-    private static List<String> warnings(LossTolerance tolerance, Map<String, GroupReport> answers) {
+    private static List<String> warnings(
+            LossTolerance tolerance, GroupReport primary, Map<String, GroupReport> answers) {
         List<String> warnings = new ArrayList<>();
         String warning = tolerance.warning();
         if (warning != null) {
@@ -72,6 +73,15 @@ record GroupStatus(
                         + ", and would apply that as the primary; set the same value on all nodes");
             }
         });
+        String local = primary.passwordLocal();
+        if (local != null) {
+            warnings.add(
+                    "a password that is set with CONFIG SET requirepass stays on one node, and a failover undoes it, because "
+                            + (local.equals("replication_user")
+                                    ? "default is also the replication user (masteruser)"
+                                    : "group-share-settings is off")
+                            + "; change it with cairn group password");
+        }
         return warnings;
     }
 

@@ -9,6 +9,8 @@ enum HealthLevel {
     UNKNOWN,
     WARNING,
     CRITICAL,
+    /** The node is running, but refuses the login. */
+    REFUSED,
     /** The node could not be queried. */
     DOWN;
 

@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "status",
         description = {
-            "Shows the health of a server or a cluster.",
+            "Shows the health of a server, a standalone group or a cluster.",
             "For a server it shows the role, the replicas and their lag, WAL retention, backups, and each current"
                     + " problem with its remedy. For a node of a cluster or a standalone group it shows all nodes in one table."
                     + " For a group it adds the tolerated losses, the successors and the last role changes."
@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
         exitCodeList = {
             "0:No problem was found",
             "1:The server could not be queried",
-            "3:The server or a node of the cluster has a problem, or another node is down"
+            "3:A node has a problem, or another node is down or refuses the login"
         })
 @Examples({"cairn status -p 6379", "cairn status -s /run/cairn/cairn.sock --json"})
 public final class StatusCommand implements Callable<Integer> {
@@ -45,7 +45,9 @@ public final class StatusCommand implements Callable<Integer> {
 
     private final Console console;
 
-    @Option(names = "--node", description = "In a cluster, show the details of this node instead of the table")
+    @Option(
+            names = "--node",
+            description = "In a group or a cluster, show the details of this node instead of the table")
     private boolean onlyThisNode;
 
     @Option(

@@ -15,6 +15,7 @@ import io.cairn.server.status.NodeStatus.ReplicaCheck;
 import io.cairn.server.status.NodeStatus.Wal;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Table;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 /** Prints the status of a node or a cluster for a reader. */
 final class StatusText {
     private static final int SHORT_ID_LENGTH = 8;
+    private static final int SLOTS_COLUMN = 4;
     private static final String NONE = "-";
 
     private StatusText() {}
@@ -86,20 +88,34 @@ final class StatusText {
         }
         console.line("");
         Table table = new Table();
-        table.add("NODE", "ID", "ROLE", "HEALTH", "SLOTS", "KEYS", "LAG", "PROMOTION", "WAL", "LAST BACKUP");
+        addRow(
+                table,
+                isGroup,
+                "NODE",
+                "ID",
+                "ROLE",
+                "HEALTH",
+                "SLOTS",
+                "KEYS",
+                "LAG",
+                "PROMOTION",
+                "WAL",
+                "LAST BACKUP");
         for (Member member : cluster.nodes()) {
             NodeStatus node = member.status();
             Wal wal = node == null ? null : node.wal();
             Long promotionMillis = node == null || node.primary() == null
                     ? null
                     : node.primary().promotionMillis();
-            table.add(
+            addRow(
+                    table,
+                    isGroup,
                     (member.primaryId() == null ? "" : "  ") + member.address(),
                     member.id()
                             .substring(0, Math.min(SHORT_ID_LENGTH, member.id().length())),
                     member.role(),
                     member.health().toString(),
-                    member.primaryId() == null && !isGroup ? Integer.toString(member.slotCount()) : NONE,
+                    member.primaryId() == null ? Integer.toString(member.slotCount()) : NONE,
                     node == null ? NONE : String.format(Locale.ROOT, "%,d", node.keys()),
                     lag(member, cluster),
                     promotionMillis == null ? NONE : millis(promotionMillis),
@@ -111,6 +127,14 @@ final class StatusText {
             print(cluster.group(), console);
         }
         cluster.nodes().forEach(member -> print(member.problems(), " on " + member.address(), console));
+    }
+
+    private static void addRow(Table table, boolean isGroup, String... cells) {
+        List<String> row = new ArrayList<>(List.of(cells));
+        if (isGroup) {
+            row.remove(SLOTS_COLUMN);
+        }
+        table.add(row.toArray(String[]::new));
     }
 
     static void print(GroupStatus group, Console console) {

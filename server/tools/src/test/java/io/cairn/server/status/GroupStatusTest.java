@@ -2,6 +2,7 @@ package io.cairn.server.status;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.InfoFields;
@@ -63,6 +64,12 @@ class GroupStatusTest {
 
                 warning: node:2 has min-replicas-to-ack 2 instead of 1, and would apply that as the primary; set the \
                 same value on all nodes""", text(primary(5, 1, 4), "group_min_replicas_to_ack:1", "group_min_replicas_to_ack:2", "", ""));
+    }
+
+    @Test
+    void warnsThatAPasswordIsNotShared() {
+        assertTrue(text(primary(3, 1, 2) + "group_password_local:not_sharing", "", "")
+                .endsWith("because group-share-settings is off; change it with cairn group password"));
     }
 
     @Test
