@@ -2,10 +2,13 @@ package io.cairn.server.cutover;
 
 import static io.cairn.server.cutover.MigrateToolIT.assertPrints;
 import static io.cairn.server.cutover.MigrateToolIT.migrate;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -59,6 +62,45 @@ class MigrationChecksIT {
         assertPrints(check(old, cairn), "set its maxdisk");
         cairn.text("CONFIG", "SET", "maxdisk", "1gb");
         assertEquals("the checks have passed", check(old, cairn).out().strip());
+    }
+
+    @Test
+    void reportsEachFindingOnceAndEndsWithCommandsThatCorrectIt() throws Exception {
+        Node old = redis(
+                "--enable-debug-command",
+                "yes",
+                "--enable-protected-configs",
+                "yes",
+                "--maxclients",
+                "100",
+                "--timeout",
+                "900");
+        old.text("ACL", "SETUSER", "app", "on", ">hidden", "~it's:*", "+@read", "-keys", "(+set ~other)");
+        old.text("CONFIG", "SET", "requirepass", "hidden", "repl-diskless-sync-delay", 0);
+        NodeGroup targets = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes", "--requirepass", "hidden")
+                .start();
+        Object[] check = {"--check", "-a", "hidden", old, targets.get(0), targets.get(1), targets.get(2)};
+
+        CommandRun run = migrate(check).exited(3);
+
+        for (String finding :
+                List.of("timeout is", "app is missing or disabled on each target", "cannot log in to another target")) {
+            assertEquals(
+                    1, run.out().lines().filter(line -> line.contains(finding)).count(), run::out);
+        }
+        assertTrue(
+                run.out().matches("(?s).*makes it fork.* has 0 keys.*the checks have failed with 4 problems.*"),
+                run::out);
+        assertFalse(run.out().matches("(?s).*(hidden|[0-9a-f]{64}).*"), run::out);
+        ProcessBuilder shell =
+                new ProcessBuilder("sh", "-ec", run.out().substring(run.out().indexOf("  redis-cli ")));
+        shell.environment().put("REDISCLI_AUTH", "hidden");
+        Process process = shell.redirectErrorStream(true).start();
+        assertEquals("OK\n".repeat(7), new String(process.getInputStream().readAllBytes(), UTF_8), run::out);
+        assertEquals(0, process.waitFor());
+        CommandRun again = migrate(check).exited(0);
+        assertTrue(again.out().endsWith("the checks have passed with 1 warning\n"), again::out);
+        assertEquals("OK", targets.get(2).reply("AUTH", "app", "hidden"));
     }
 
     @Test

@@ -68,6 +68,7 @@ final class AccessChecks {
                 findings.problem(
                         replica + " cannot log in to " + primary + " (" + e.error() + ")",
                         "make masterauth and masteruser of " + replica + " match requirepass or a user of " + primary);
+                findings.fixes().logIn(replica, primary);
                 return;
             }
         }

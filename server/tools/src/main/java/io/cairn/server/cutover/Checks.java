@@ -19,7 +19,8 @@ final class Checks {
     Checks(Move move, Console console) {
         this.move = move;
         this.source = move.source();
-        this.findings = new Findings(console);
+        this.findings = new Findings(
+                console, move.targets().stream().map(Participant::toString).toList());
         this.console = console;
     }
 
@@ -29,9 +30,23 @@ final class Checks {
      * @param scans whether to read a snapshot of the source
      */
     boolean pass(boolean scans) throws IOException {
+        try {
+            run(scans);
+        } finally {
+            findings.print();
+        }
+        return !findings.hasProblems();
+    }
+
+    /** Prints the verdict of the checks so far, and the commands that correct their findings. */
+    void printVerdict() throws IOException {
+        findings.printVerdict();
+    }
+
+    private void run(boolean scans) throws IOException {
         checkServers();
         if (findings.hasProblems()) {
-            return false; // the other checks assume servers of the right kinds
+            return; // the other checks assume servers of the right kinds
         }
         checkSource();
         for (Participant target : move.targets()) {
@@ -45,9 +60,12 @@ final class Checks {
         ContentChecks content = new ContentChecks(move, findings);
         content.run();
         if (scans) {
+            findings.print();
+            console.line(
+                    "reading a snapshot of %s%s; --no-scan omits this check",
+                    source, source.isCairn() ? "" : ", which makes it fork");
             content.scan(console);
         }
-        return !findings.hasProblems();
     }
 
     private void checkServers() throws IOException {
@@ -112,6 +130,7 @@ final class Checks {
         }
         if (source.directive("replica-read-only").equals("no")) {
             findings.problem(source + " would accept writes as a replica", "set replica-read-only yes");
+            findings.fixes().set(source, "replica-read-only", "yes");
         }
         if (source.number("min-replicas-to-ack") > 0) {
             findings.problem(
@@ -159,6 +178,7 @@ final class Checks {
                     target + " has no WAL, so it cannot have the source as its replica", "start it with wal yes");
         }
         if (!target.isCairn() && target.directive("appendonly").equals("no")) {
+            findings.fixes().set(target, "appendonly", "yes");
             String effect = " in a crash, and so would " + source + " as its replica";
             if (target.directive("save").isEmpty()) {
                 findings.problem(target + " would lose all data" + effect, "set appendonly yes, or a save point");

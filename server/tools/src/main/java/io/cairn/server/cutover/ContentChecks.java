@@ -119,6 +119,7 @@ final class ContentChecks {
                 findings.problem(successor + " has no search module", "load it, or drop the indexes");
             } else if (!source.directive("rdb-search-indexes").equals("yes")) {
                 findings.warning("snapshots of " + source + " omit the search indexes", "set rdb-search-indexes yes");
+                findings.fixes().set(source, "rdb-search-indexes", "yes");
             }
         }
     }

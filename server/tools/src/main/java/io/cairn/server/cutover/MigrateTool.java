@@ -75,7 +75,10 @@ public final class MigrateTool implements Callable<Integer> {
             description = "An empty server, or the nodes of a group that has yet to be created")
     private List<String> targets = List.of();
 
-    @Option(names = "--check", description = "Only check the servers, and change nothing")
+    @Option(
+            names = "--check",
+            description =
+                    "Only check the servers, and change nothing. Without --no-scan, Redis or Valkey forks for a snapshot")
     private boolean onlyChecks;
 
     @Option(names = "--cut-over", description = "Cut over without asking, as soon as the targets have caught up")
@@ -140,10 +143,11 @@ public final class MigrateTool implements Callable<Integer> {
         Checks checks = new Checks(move, console);
         // A Cairn replica reports by itself what it cannot load.
         boolean isAttached = move.successor().isCairn() && move.successor().follows(move.source());
-        if (!checks.pass(!skipsScan && (onlyChecks || !isAttached))) {
+        boolean hasPassed = checks.pass(!skipsScan && (onlyChecks || !isAttached));
+        checks.printVerdict();
+        if (!hasPassed) {
             return ExitStatus.PROBLEM_FOUND;
         }
-        console.line("the checks have passed");
         if (onlyChecks) {
             return ExitStatus.SUCCESS;
         }

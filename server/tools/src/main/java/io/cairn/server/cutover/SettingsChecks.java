@@ -44,6 +44,10 @@ final class SettingsChecks {
                 if (old != null && next != null && !normalized(name, old).equals(normalized(name, next))) {
                     findings.warning(
                             difference(name, old, target, next), "settings are not replicated, so configure it there");
+                    // These could lock out clients, expose the target, or stop its writes.
+                    if (!name.matches("tls-.*|protected-mode|min-replicas-to-write")) {
+                        findings.fixes().set(target, name, old);
+                    }
                 }
             }
             for (String name : LISTENERS) {

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Checks that the targets admit the same users as the source, and no others. */
 final class UserChecks {
@@ -41,10 +42,11 @@ final class UserChecks {
         }
     }
 
-    private void compare(String name, Set<String> before, Participant target, Set<String> after) {
+    private void compare(String name, Set<String> before, Participant target, Set<String> after) throws IOException {
         String user = "the user " + name;
         if (before.contains("on") && !after.contains("on")) {
             findings.problem(user + " is missing or disabled on " + target, COPY_LINE);
+            findings.fixes().copyUser(source, target, name, rulesInOrder(name));
         } else if (before.contains("on") && !before.equals(after)) {
             findings.warning(user + " has other passwords or rules on " + target, "compare ACL LIST");
         } else if (!before.contains("on") && after.contains("on")) {
@@ -60,6 +62,16 @@ final class UserChecks {
                             + " refuses them",
                     COPY_LINE);
         }
+    }
+
+    private List<String> rulesInOrder(String name) throws IOException {
+        return source.list("ACL", "LIST").stream()
+                .map(Participant::text)
+                .filter(line -> line.startsWith("user " + name + " "))
+                .flatMap(line -> Stream.of(line.split(" ", -1)).skip(2))
+                .map(rule -> rule.replaceFirst("^(\\(?)alldbs(\\)?)$", "$1$2")) // only Valkey has this rule
+                .filter(rule -> !rule.isEmpty())
+                .toList();
     }
 
     private static boolean isOpen(Set<String> rules) {
