@@ -32,6 +32,9 @@ auth:
   secretName: ""
   # Another such Secret, whose password is accepted too while you replace the password.
   secondSecretName: ""
+  # In the mode group, the user "cairn-replica", whose password is the key "replication-password" of these Secrets:
+  # none, defined (the nodes accept it) or used (they also log in as it). An upgrade can move by one of these steps.
+  replicationUser: none
 
 tls:
   # An existing Secret with tls.crt, tls.key and ca.crt. If it is set, all ports except the metrics port use TLS.

@@ -173,6 +173,16 @@ env:
     valueFrom:
       secretKeyRef: {name: {{ quote . }}, key: password}
   {{- end }}
+  {{- if ne (include "cairn.replicationUser" (first .)) "none" }}
+  - name: CAIRN_REPLICA_PASSWORD
+    valueFrom:
+      secretKeyRef: {name: {{ quote $values.auth.secretName }}, key: replication-password}
+  {{- with $values.auth.secondSecretName }}
+  - name: CAIRN_SECOND_REPLICA_PASSWORD
+    valueFrom:
+      secretKeyRef: {name: {{ quote . }}, key: replication-password}
+  {{- end }}
+  {{- end }}
   {{- end }}
   {{- range $more.env }}
   - {{ toJson . }}
@@ -207,6 +217,35 @@ envFrom:
 {{- if .Values.auth.secondSecretName }}
 {{ toYaml (list "--user" "default" "on" ">$(REDISCLI_AUTH)" ">$(SECOND_PASSWORD)" "allkeys" "allchannels" "allcommands") }}
 {{- end }}
+{{- end }}
+
+{{/* The value is missing after an upgrade from an earlier chart with --reuse-values. */}}
+{{- define "cairn.replicationUser" -}}
+{{ .Values.auth.replicationUser | default "none" }}
+{{- end }}
+
+{{/* The options with which the servers log in to each other. "cairn join" needs GROUP and QUORUM. */}}
+{{- define "cairn.replicationLogin" -}}
+{{- $state := include "cairn.replicationUser" . }}
+{{- $options := list "--masterauth" "$(REDISCLI_AUTH)" }}
+{{- if eq $state "used" }}
+{{- $options = list "--masteruser" "cairn-replica" "--masterauth" "$(CAIRN_REPLICA_PASSWORD)" }}
+{{- end }}
+{{- if ne $state "none" }}
+{{- $options = concat $options (splitList " " "--user cairn-replica on +psync +replconf +ping +info +group +quorum >$(CAIRN_REPLICA_PASSWORD)") }}
+{{- if .Values.auth.secondSecretName }}
+{{- $options = append $options ">$(CAIRN_SECOND_REPLICA_PASSWORD)" }}
+{{- end }}
+{{- end }}
+{{- toYaml $options }}
+{{- end }}
+
+{{/* The options of the tools in a node's pod. The password of default may have changed at runtime. */}}
+{{- define "cairn.toolOptions" -}}
+{{- if eq (include "cairn.replicationUser" .) "used" -}}
+{{ toYaml (list "--user" "cairn-replica" "--pass" "$(CAIRN_REPLICA_PASSWORD)") }}
+{{ end }}
+{{- include "cairn.tlsOptions" . }}
 {{- end }}
 
 {{/* The archive of each shard, or "none", separated by spaces. It is empty if nothing is to be restored. */}}

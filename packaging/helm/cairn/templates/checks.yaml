@@ -9,6 +9,13 @@
 {{- if and .Values.shareSettings (ne .Values.mode "group") }}
 {{- fail "shareSettings needs mode=group" }}
 {{- end }}
+{{- $replicationUser := include "cairn.replicationUser" . }}
+{{- if and (ne $replicationUser "none") (or (ne .Values.mode "group") (not .Values.auth.enabled)) }}
+{{- fail "auth.replicationUser needs mode=group and auth.enabled" }}
+{{- end }}
+{{- if and (ne $replicationUser "none") (regexMatch "(?im)^\\s*aclfile\\s" (toString .Values.config)) }}
+{{- fail "auth.replicationUser cannot be combined with an aclfile" }}
+{{- end }}
 {{- if le (int .Values.nodesPerShard) (mul 2 .Values.minReplicasToAck) }}
 {{- fail "nodesPerShard must be at least 2 * minReplicasToAck + 1" }}
 {{- end }}
@@ -21,13 +28,17 @@
 {{- fail "backup.seedReplicas needs backup.url" }}
 {{- end }}
 {{- range .Values.extraEnv }}
-{{- if has .name (list "CAIRN_JAVA_OPTS" "REDISCLI_AUTH" "SECOND_PASSWORD" "POD_NAME" "POD_IP") }}
+{{- if has .name (list "CAIRN_JAVA_OPTS" "REDISCLI_AUTH" "SECOND_PASSWORD" "CAIRN_REPLICA_PASSWORD" "CAIRN_SECOND_REPLICA_PASSWORD" "POD_NAME" "POD_IP") }}
 {{- fail (printf "extraEnv cannot set %s, which the chart sets: use javaOptions for JVM options, and auth for passwords" .name) }}
 {{- end }}
 {{- end }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
 {{- if ne .data.mode $.Values.mode }}
 {{- fail (printf "mode cannot be changed from %s: install another release and migrate the data" .data.mode) }}
+{{- end }}
+{{- $states := list (.data.replicationUser | default "none") $replicationUser }}
+{{- if and (has "none" $states) (has "used" $states) }}
+{{- fail "upgrade with auth.replicationUser=defined first, because the old and the new pods could not log in to each other" }}
 {{- end }}
 {{- end }}
 {{- range $shard := splitList " " (include "cairn.shards" .) }}

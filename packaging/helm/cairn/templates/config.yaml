@@ -4,6 +4,7 @@ metadata:
   {{- include "cairn.metadata" (list . "node" (include "cairn.name" .)) | nindent 2 }}
 data:
   mode: {{ .Values.mode }}
+  replicationUser: {{ include "cairn.replicationUser" . }}
   cairn.conf: |
     {{- include "cairn.conf" . | trim | nindent 4 }}
   java.security: |

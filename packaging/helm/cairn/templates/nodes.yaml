@@ -60,7 +60,7 @@ spec:
             - --layout=/etc/cairn/layout
             - --node={{ $host }}:{{ .Values.ports.client }}
             - --timeout=0
-            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            {{- include "cairn.toolOptions" . | nindent 12 }}
             {{- end }}
       {{- end }}
       {{- if $seeds }}
@@ -76,7 +76,7 @@ spec:
             - --config=/etc/cairn/cairn.conf
             - --layout=/etc/cairn/layout
             - --node={{ $host }}:{{ .Values.ports.client }}
-            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            {{- include "cairn.toolOptions" . | nindent 12 }}
       {{- end }}
       containers:
         - name: server
@@ -87,8 +87,7 @@ spec:
             - /etc/cairn/cairn.conf
             {{- if .Values.auth.enabled }}
             {{- include "cairn.passwords" . | nindent 12 }}
-            - --masterauth
-            - $(REDISCLI_AUTH)
+            {{- include "cairn.replicationLogin" . | nindent 12 }}
             {{- end }}
             {{- if include "cairn.hasBus" . }}
             - --cluster-announce-ip
@@ -145,7 +144,7 @@ spec:
             - --empty-shard={{ index $shards $i }}-0.{{ include "cairn.domain" (list $ "node") }}:{{ $.Values.ports.client }}
             {{- end }}
             {{- end }}
-            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            {{- include "cairn.toolOptions" . | nindent 12 }}
             - {{ $host }}:{{ .Values.ports.client }}
         {{- end }}
   volumeClaimTemplates:

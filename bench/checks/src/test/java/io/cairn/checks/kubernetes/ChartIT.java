@@ -130,6 +130,55 @@ class ChartIT {
 
     @Test
     @Tag("full")
+    void aGroupKeepsItsLoginsWhileItGetsAReplicationUser() throws Exception {
+        try (Release release = new Release(api, "logins", directory)) {
+            release.createSecret("auth", Map.of("password", PASSWORD, "replication-password", "other " + PASSWORD));
+            release.apply("mode=group", "shareSettings=true", "auth.secretName=auth");
+            try (Application writer = new Application(release, SocketFactory.getDefault(), PASSWORD)) {
+                assertEquals("OK", writer.call(writer.primary(), "ACL", "SETUSER", "app", "on", ">app", "~*", "+@all"));
+                refuses(release, "replicationUser=defined first", "auth.replicationUser=used");
+                for (String state : List.of("defined", "used")) {
+                    release.apply("auth.replicationUser=" + state);
+                    writer.verify();
+                }
+                assertEquals("OK", writer.call(awaitThreeMembers(writer), "ACL", "SETUSER", "default", ">fresh"));
+                writer.password("fresh");
+                assertEquals("OK", writer.call(writer.primary(), "CONFIG", "SET", "requirepass", "fresh"));
+                deletePrimaryVolume(release, writer);
+                for (Pod pod : release.pods("server")) {
+                    assertTrue(
+                            Endpoint.format(writer.call(pod, "AUTH", PASSWORD)).contains("WRONGPASS"));
+                    assertEquals("OK", writer.call(pod, "AUTH", "app", "app"));
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aGroupWithAReplicationUserRotatesBothPasswords() throws Exception {
+        try (Release release = new Release(api, "rotation", directory)) {
+            for (String name : List.of("old", "new")) {
+                release.createSecret(name, Map.of("password", name, "replication-password", name + "-replica"));
+            }
+            release.apply("mode=group", "shareSettings=true", "auth.secretName=old", "auth.replicationUser=used");
+            try (Application writer = new Application(release, SocketFactory.getDefault(), "old")) {
+                release.apply("auth.secondSecretName=new");
+                writer.password("new");
+                release.apply("auth.secretName=new", "auth.secondSecretName=old");
+                release.apply("auth.secondSecretName=");
+                writer.verify();
+                for (Pod pod : release.pods("server")) {
+                    assertTrue(Endpoint.format(writer.call(pod, "AUTH", "old")).contains("WRONGPASS"));
+                    assertTrue(Endpoint.format(writer.call(pod, "AUTH", "cairn-replica", "old-replica"))
+                            .contains("WRONGPASS"));
+                }
+            }
+        }
+    }
+
+    @Test
+    @Tag("full")
     void clusterLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "cluster", directory);
                 Application writer = install(release, "mode=cluster")) {
@@ -363,6 +412,14 @@ class ChartIT {
             refuses(release, "auth.secretName is required");
             refuses(release, "'shard' not allowed", "shard=2");
             refuses(release, "/shards", "shards=0");
+            refuses(release, "needs mode=group", "auth.secretName=auth", "auth.replicationUser=used");
+            refuses(
+                    release,
+                    "with an aclfile",
+                    "mode=group",
+                    "auth.secretName=auth",
+                    "auth.replicationUser=used",
+                    "config=aclfile users.acl");
             refuses(release, "at least 2 * minReplicasToAck + 1", "auth.enabled=false", "minReplicasToAck=2");
             refuses(release, "one entry for each", "auth.enabled=false", "shards=2", "restore.archives[0]=none");
             refuses(release, "needs backup.url", "auth.enabled=false", "backup.seedReplicas=true");
