@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 
-/** The nodes of a group with shared settings, either simulated or real. */
+/** The nodes of a group, either simulated or real. */
 interface Deployment {
     /** Starts a node, as part of a group or as a single server. */
     void start(Machine machine, boolean isInGroup) throws IOException;
@@ -18,6 +18,12 @@ interface Deployment {
     void remove(Machine machine) throws IOException;
 
     void handOver(Machine successor) throws IOException;
+
+    /** Kills the primary, and lets the others elect a successor. */
+    void losePrimary(Machine successor) throws IOException;
+
+    /** Runs both calls of {@code cairn group password}. Returns false if the nodes have no ports for it. */
+    boolean changePassword(String user, String password) throws IOException;
 
     Machine primary() throws IOException;
 

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.settings;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.files.StateFile;
 import io.cairn.server.backup.storage.Checksums;
+import io.cairn.testing.nodes.LoginSetup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The files of one node, as an operator sees them. */
-record Machine(Path home, boolean hasAclFile) {
-    /** The name and the password of the replication user, with which tests also administer the nodes. */
+record Machine(Path home, LoginSetup setup) {
+    /** The name and the password of the user with which tests administer the nodes. */
     static final String ADMIN = "admin";
 
     /** The password that the other users have in a new node's files. */
@@ -20,15 +21,24 @@ record Machine(Path home, boolean hasAclFile) {
 
     static final String DIRECTIVE = "slowlog-max-len";
 
+    /** A node with shared settings and a {@code masteruser}. */
+    Machine(Path home, boolean hasAclFile) {
+        this(home, new LoginSetup(true, hasAclFile, true));
+    }
+
     /** Gives the node an empty directory and the files with which the group was first set up. */
     Machine install() throws IOException {
         LocalFiles.deleteRecursively(home);
         Files.createDirectories(data());
-        Files.write(configFile(), List.of("requirepass " + INITIAL, "masteruser " + ADMIN, "masterauth " + ADMIN));
-        if (hasAclFile) {
+        Files.write(configFile(), List.of("requirepass " + INITIAL, "masterauth " + INITIAL));
+        if (setup.hasMasteruser()) {
+            editDirective("masteruser", setup.replicationUser());
+        }
+        if (setup.hasAclFile()) {
             editDirective("aclfile", Files.createFile(userFile()).toString());
         }
         editUser(ADMIN, ADMIN);
+        editUser("replica", INITIAL);
         editUser("app", INITIAL);
         editUser("former", INITIAL);
         return this;
@@ -47,7 +57,7 @@ record Machine(Path home, boolean hasAclFile) {
     }
 
     Path userFile() {
-        return hasAclFile ? home.resolve("users.acl") : configFile();
+        return setup.hasAclFile() ? home.resolve("users.acl") : configFile();
     }
 
     Path data() {

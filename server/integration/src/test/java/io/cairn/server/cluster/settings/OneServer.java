@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The model: a single server that keeps its changes across restarts. Each user has one password. */
 final class OneServer {
-    final Map<String, String> users =
-            new TreeMap<>(Map.of("default", Machine.INITIAL, "app", Machine.INITIAL, "former", Machine.INITIAL));
+    final Map<String, String> users = new TreeMap<>(Map.of(
+            "default", Machine.INITIAL, "app", Machine.INITIAL, "former", Machine.INITIAL, "replica", Machine.INITIAL));
     final Map<String, String> file = new TreeMap<>(users);
     final Set<String> keys = new TreeSet<>();
     String directive = "";

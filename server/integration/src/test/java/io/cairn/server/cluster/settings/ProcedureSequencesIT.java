@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.cairn.testing.Seeded;
+import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** After any sequence of the manual's procedures, a group has the keys, the logins and the settings of one server. */
 class ProcedureSequencesIT {
@@ -32,25 +35,37 @@ class ProcedureSequencesIT {
         return new RealGroup(testbed, program, home.resolve("backup"));
     }
 
-    @Seeded(runs = 40, longRuns = 2000)
+    private static LoginSetup draw(Random random) {
+        return new LoginSetup(random.nextBoolean(), random.nextInt(3) > 0, random.nextInt(4) > 0);
+    }
+
+    @Seeded(runs = 80, longRuns = 2000)
     void inTheSimulation(long seed) throws IOException {
         Random random = new Random(seed);
         try (SimulatedGroup group = new SimulatedGroup()) {
-            new Procedures(group, random, home, random.nextInt(3) > 0, random.nextInt(3) == 0).run(2);
+            new Procedures(group, random, home, draw(random), random.nextInt(3) == 0).run(2);
         }
     }
 
     @Seeded(runs = 1, longRuns = 20)
     @Tag("full")
     void onServersWithTheFilesOfRelease13(long seed) throws IOException {
-        new Procedures(real(Program.IN_PROCESS), new Random(seed), home, true, true).run(1);
+        new Procedures(real(Program.IN_PROCESS), new Random(seed), home, new LoginSetup(true, true, true), true).run(1);
+    }
+
+    @ParameterizedTest
+    @MethodSource("io.cairn.testing.nodes.LoginSetup#all")
+    @Tag("full")
+    void onServersWithEachSetup(LoginSetup setup) throws IOException {
+        new Procedures(real(Program.IN_PROCESS), new Random(LoginSetup.all().indexOf(setup)), home, setup, false)
+                .run(1);
     }
 
     @Seeded(runs = 1, longRuns = 10)
     @Tag("full")
     void onProcesses(long seed) throws IOException {
         Random random = new Random(seed);
-        new Procedures(real(Program.CAIRN), random, home, random.nextBoolean(), random.nextBoolean()).run(1);
+        new Procedures(real(Program.CAIRN), random, home, draw(random), random.nextBoolean()).run(1);
     }
 
     private List<Machine> create(RealGroup group) throws IOException {

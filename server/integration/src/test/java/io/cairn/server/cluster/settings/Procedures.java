@@ -1,9 +1,12 @@
 package io.cairn.server.cluster.settings;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.testing.nodes.LoginSetup;
+import io.cairn.testing.nodes.PrintedProcedure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +15,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +33,7 @@ final class Procedures {
     private final Deployment group;
     private final Random random;
     private final Path home;
+    private final LoginSetup setup;
     private final boolean hasAclFile;
     private final boolean hasFilesOfRelease13;
     private final OneServer model = new OneServer();
@@ -35,30 +42,50 @@ final class Procedures {
     private final Map<String, Procedure> changes = new TreeMap<>(Map.of(
             "set a user", () -> setUser(pick(USERS), "p" + next()),
             "delete a user", () -> setUser(pick(USERS), null),
-            "change the password", this::changePassword,
             "set a directive", this::setDirective,
             "save", this::save,
             "edit and load", this::editAndLoad));
     private final Map<String, Procedure> operations = new TreeMap<>(Map.of(
-            "rewrite", this::rewrite,
-            "edit and restart", this::editAndRestart,
-            "restart", this::restart,
-            "miss changes", this::missChanges,
-            "fail over", this::failOver,
-            "replace a node", this::replace,
-            "add and remove a node", this::addAndRemove,
-            "restore", this::restore,
-            "convert", this::convert));
+            "rewrite",
+            this::rewrite,
+            "edit and restart",
+            this::editAndRestart,
+            "restart",
+            this::restart,
+            "fail over",
+            this::failOver,
+            "lose a volume",
+            this::loseVolume,
+            "replace the primary",
+            this::replacePrimary,
+            "add and remove a node",
+            this::addAndRemove,
+            "restore",
+            this::restore,
+            "convert",
+            this::convert));
     private String currentFile = ""; // the text of a file that has all saved users, if it is known
     private boolean hasInheritedChange; // of a saved user, which was unsaved when the primary took its role
     private int counter = 1000;
 
-    Procedures(Deployment group, Random random, Path home, boolean hasAclFile, boolean hasFilesOfRelease13) {
+    Procedures(Deployment group, Random random, Path home, LoginSetup setup, boolean hasFilesOfRelease13) {
         this.group = group;
         this.random = random;
         this.home = home;
-        this.hasAclFile = hasAclFile;
-        this.hasFilesOfRelease13 = hasFilesOfRelease13;
+        this.setup = setup;
+        this.hasAclFile = setup.hasAclFile();
+        this.hasFilesOfRelease13 = hasFilesOfRelease13 && setup.shares();
+        if (setup.shares()) {
+            operations.put("miss changes", this::missChanges);
+        }
+        if (setup.shares() && setup.hasMasteruser()) {
+            changes.put("change the shared password", this::changeSharedPassword);
+        }
+        if (hasAclFile) {
+            operations.put("load files without default", this::loadWithoutDefault);
+        }
+        operations.put("new password by hand", () -> newPassword(false));
+        operations.put("new password by command", () -> newPassword(true));
     }
 
     /** Sets up a group. Each round then has every operation once and every change twice, in a random order. */
@@ -80,9 +107,20 @@ final class Procedures {
                 for (Machine machine : machines) {
                     model.check(group, machine);
                 }
+                checkReplicationLogins();
             }
         } catch (AssertionError e) {
-            throw new AssertionError(e.getMessage() + " with hasAclFile=" + hasAclFile + " after " + trace, e);
+            throw new AssertionError(e.getMessage() + " with " + setup + " after " + trace, e);
+        }
+    }
+
+    /** Open links would hide a refused login until the next restart. */
+    private void checkReplicationLogins() throws IOException {
+        for (Machine machine : machines) {
+            String password = group.reply(machine, "CONFIG GET masterauth").replaceAll(".*, |]", "");
+            for (Machine other : machines) {
+                assertTrue(group.admits(other, setup.replicationUser(), password), other + " refuses " + machine);
+            }
         }
     }
 
@@ -102,8 +140,27 @@ final class Procedures {
     }
 
     private Machine addMachine() throws IOException {
-        machines.add(new Machine(home.resolve("node" + next()), hasAclFile).install());
+        machines.add(install(new Machine(home.resolve("node" + next()), setup)));
         return machines.get(machines.size() - 1);
+    }
+
+    /** Gives a node an empty directory, and files in which only what the group does not share is current. */
+    private Machine install(Machine machine) throws IOException {
+        machine.install().editDirective("masterauth", model.users.get(setup.replicationUser()));
+        Set<String> local = new TreeSet<>(List.of(setup.replicationUser()));
+        if (!setup.shares()) {
+            local.addAll(USERS);
+            local.addAll(model.users.keySet());
+            machine.editDirective(Machine.DIRECTIVE, model.directive.isEmpty() ? null : model.directive);
+        }
+        for (String user : local) {
+            if (user.equals("default")) {
+                machine.editDirective("requirepass", model.users.get(user));
+            } else {
+                machine.editUser(user, model.users.get(user));
+            }
+        }
+        return machine;
     }
 
     private void setUp() throws IOException {
@@ -142,16 +199,25 @@ final class Procedures {
 
     // ---- changes
 
+    /** Runs a command on the primary, or without shared settings on every node. */
+    private void change(String command) throws IOException {
+        for (Machine machine : setup.shares() ? List.of(group.primary()) : machines) {
+            group.run(machine, command);
+        }
+    }
+
     private void setUser(String user, @Nullable String password) throws IOException {
-        group.run(
-                group.primary(),
+        change(
                 password == null
                         ? "ACL DELUSER " + user
                         : "ACL SETUSER " + user + " on resetpass >" + password + " ~* +@all");
         model.set(user, password);
+        if (!setup.shares()) {
+            save();
+        }
     }
 
-    private void changePassword() throws IOException {
+    private void changeSharedPassword() throws IOException {
         String password = "p" + next();
         Machine primary = group.primary();
         group.run(primary, "ACL SETUSER default >" + password);
@@ -165,11 +231,18 @@ final class Procedures {
 
     private void setDirective() throws IOException {
         model.directive = "" + next();
-        group.run(group.primary(), "CONFIG SET " + Machine.DIRECTIVE + " " + model.directive);
+        change("CONFIG SET " + Machine.DIRECTIVE + " " + model.directive);
+        if (!setup.shares()) {
+            change("CONFIG REWRITE");
+        }
     }
 
     private void save() throws IOException {
-        group.run(group.primary(), hasAclFile ? "ACL SAVE" : "CONFIG REWRITE");
+        change(hasAclFile ? "ACL SAVE" : "CONFIG REWRITE");
+        saved();
+    }
+
+    private void saved() throws IOException {
         model.save();
         hasInheritedChange = false;
         currentFile = group.primary().userText();
@@ -185,8 +258,11 @@ final class Procedures {
         String user = pick(USERS);
         String password = primary.defines(user) && random.nextBoolean() ? null : "p" + next();
         boolean isCurrent = primary.userText().equals(currentFile);
-        for (Machine machine : pick(List.of(machines, List.of(primary)))) {
+        for (Machine machine : setup.shares() ? pick(List.of(machines, List.of(primary))) : machines) {
             machine.editUser(user, password);
+        }
+        if (!setup.shares()) {
+            change("ACL LOAD");
         }
         String reply = group.reply(primary, "ACL LOAD");
         if (!reply.equals("OK")) {
@@ -210,6 +286,48 @@ final class Procedures {
     }
 
     // ---- operations
+
+    private void newPassword(boolean usesCommand) throws IOException {
+        String user = pick(List.of("default", "replica"));
+        String password = "p" + next();
+        if (!usesCommand || !group.changePassword(user, password)) {
+            for (List<Object[]> step : new PrintedProcedure("By hand").passwordSteps(setup, user, password)) {
+                takeStep(step);
+            }
+        }
+        model.set(user, password);
+        saved();
+    }
+
+    /** Takes a step on all nodes, with a restart or a handover after one of them. Only the primary can share it. */
+    private void takeStep(List<Object[]> commands) throws IOException {
+        List<Machine> order = new ArrayList<>(replicas());
+        Collections.shuffle(order, random);
+        order.add(0, group.primary());
+        trace.add(order.toString());
+        Machine interrupted = pick(order);
+        for (Machine machine : order) {
+            for (Object[] command : commands) {
+                group.run(machine, Stream.of(command).map(Object::toString).collect(Collectors.joining(" ")));
+            }
+            group.settle();
+            if (machine.equals(interrupted)) {
+                operations.get(pick(List.of("restart", "fail over"))).run();
+            }
+            checkReplicationLogins();
+        }
+    }
+
+    /** The original ACL files leave {@code default} to {@code requirepass}. */
+    private void loadWithoutDefault() throws IOException {
+        save();
+        group.settle();
+        for (Machine machine : machines) {
+            machine.editRules("default", null);
+        }
+        change("ACL LOAD");
+        currentFile = group.primary().userText();
+    }
 
     private void rewrite() throws IOException {
         for (Machine machine : pick(List.of(machines, replicas()))) {
@@ -262,11 +380,21 @@ final class Procedures {
         group.start(absent, true);
     }
 
-    private void replace() throws IOException {
+    private void loseVolume() throws IOException {
         Machine lost = pick(replicas());
         group.stop(lost);
-        group.start(lost.install(), true);
+        group.start(install(lost), true);
         group.createGroup();
+    }
+
+    private void replacePrimary() throws IOException {
+        Machine dead = group.primary();
+        group.losePrimary(pick(replicas()));
+        primaryChanged();
+        machines.remove(dead);
+        group.start(addMachine(), true);
+        group.createGroup();
+        group.remove(dead);
     }
 
     private void addAndRemove() throws IOException {
@@ -299,9 +427,11 @@ final class Procedures {
         Machine server = group.primary();
         List<Machine> others = replicas();
         stopGroup();
+        machines.removeAll(others);
         Files.delete(server.data().resolve("group.conf"));
         server.editDirective("replicaof", null);
         group.start(server, false);
+        assertEquals("[min-replicas-to-ack, 0]", group.reply(server, "CONFIG GET min-replicas-to-ack"));
         model.check(group, server);
         setUser(pick(USERS), null);
         if (!Files.exists(server.settingsFile()) || random.nextBoolean()) {
@@ -311,7 +441,7 @@ final class Procedures {
         }
         group.stop(server);
         for (Machine other : others) {
-            other.install();
+            machines.add(install(other));
         }
         startGroup();
         model.check(group, server);

@@ -8,6 +8,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -40,8 +41,9 @@ final class RealGroup implements Deployment {
     }
 
     private static void tool(Stream<?> words) {
-        CommandRun.of(Stream.concat(words, Stream.of("--user", Machine.ADMIN, "-a", Machine.ADMIN))
-                        .toArray())
+        CommandRun.withPassword(
+                        Machine.ADMIN,
+                        Stream.concat(words, Stream.of("--user", Machine.ADMIN)).toArray())
                 .exited(0);
     }
 
@@ -54,10 +56,12 @@ final class RealGroup implements Deployment {
     @Override
     public void start(Machine machine, boolean isInGroup) throws IOException {
         if (!nodes.containsKey(machine)) {
-            Node node = testbed.add(program, Presets.group(Presets.NEVER_MILLIS, Presets.patient(1)))
+            // As in the manual, min-replicas-to-ack is left to its default.
+            String[] patient = Stream.of(Presets.patient(1)).skip(2).toArray(String[]::new);
+            Node node = testbed.add(program, Presets.group(Presets.NEVER_MILLIS, patient))
                     .with(
                             "--group-share-settings",
-                            "yes",
+                            machine.setup().shares() ? "yes" : "no",
                             "--cluster-manual-failover-timeout",
                             "" + Await.PATIENCE_MILLIS);
             node.directory(machine.data()).withFile(machine.configFile()).logInAs(Machine.ADMIN, Machine.ADMIN);
@@ -67,7 +71,7 @@ final class RealGroup implements Deployment {
         if (isInGroup) {
             node.start();
         } else {
-            node.start("--group-enabled", "no", "--group-share-settings", "no", "--min-replicas-to-ack", "0");
+            node.start("--group-enabled", "no", "--group-share-settings", "no");
             if (node.info().contains("quorum_waits_for")) {
                 node.text("QUORUM", "FORCE");
             }
@@ -94,6 +98,22 @@ final class RealGroup implements Deployment {
     public void handOver(Machine successor) throws IOException {
         tool(successor, "group", "handover", "--to", node(successor));
         settle();
+    }
+
+    @Override
+    public void losePrimary(Machine successor) throws IOException {
+        node(primary()).kill();
+        node(successor).text("GROUP", "FAILOVER", "FORCE"); // in place of the node timeout
+        node(successor).awaitCounting(1);
+        settle();
+    }
+
+    @Override
+    public boolean changePassword(String user, String password) throws IOException {
+        Path file = Files.writeString(backup.resolveSibling("password"), password);
+        tool(primary(), "group", "password", "--password-file", file, user);
+        tool(primary(), "group", "password", "--password-file", file, "--finish", user);
+        return true;
     }
 
     @Override

@@ -82,6 +82,18 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
     }
 
     @Override
+    public void losePrimary(Machine successor) throws IOException {
+        stop(primary);
+        primary = successor;
+        settle();
+    }
+
+    @Override
+    public boolean changePassword(String user, String password) {
+        return false;
+    }
+
+    @Override
     public Machine primary() {
         return primary;
     }
@@ -91,12 +103,14 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
         if (!hasJoined(primary)) {
             return;
         }
-        String text = running.get(primary).lead();
+        String text = primary.setup().shares() ? running.get(primary).lead() : null;
         for (Machine machine : running.keySet()) {
             SimulatedMember member = running.get(machine);
             member.configuration.note(Directives.REPLICAOF, machine.equals(primary) ? "" : address(primary));
             if (!machine.equals(primary)) {
-                member.receive(text);
+                if (text != null) {
+                    member.receive(text);
+                }
                 keys(machine, keys(primary));
             }
         }
@@ -139,7 +153,8 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
 
     @Override
     public void backUp(Machine machine) throws IOException {
-        archivedSettings = running.get(machine).settings.archiveText();
+        archivedSettings =
+                machine.setup().shares() ? running.get(machine).settings.archiveText() : null;
         archivedKeys = keys(machine);
     }
 
@@ -147,7 +162,9 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
     public void restore(Machine machine) throws IOException {
         Files.createDirectories(machine.data());
         new RestoreMark(machine.data()).create();
-        Files.writeString(machine.settingsFile(), archivedSettings);
+        if (archivedSettings != null) {
+            Files.writeString(machine.settingsFile(), archivedSettings);
+        }
         keys(machine, archivedKeys);
     }
 

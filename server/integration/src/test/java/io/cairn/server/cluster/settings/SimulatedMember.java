@@ -38,7 +38,7 @@ final class SimulatedMember implements AutoCloseable {
                 "--group-enabled",
                 mode,
                 "--group-share-settings",
-                mode);
+                machine.setup().shares() ? mode : "no");
         settings = SharedSettings.open(configuration);
         new RestoreMark(machine.data()).applyTo(configuration);
         users.begin();
