@@ -77,7 +77,7 @@ class MigrationChecksIT {
                 "900");
         old.text("ACL", "SETUSER", "app", "on", ">hidden", "~it's:*", "+@read", "-keys", "(+set ~other)");
         old.text("CONFIG", "SET", "requirepass", "hidden", "repl-diskless-sync-delay", 0);
-        NodeGroup targets = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes", "--requirepass", "hidden")
+        NodeGroup targets = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes", "--group-share-settings", "yes", "--shutdown-timeout", "0", "--requirepass", "hidden")
                 .start();
         Object[] check = {"--check", "-a", "hidden", old, targets.get(0), targets.get(1), targets.get(2)};
 
@@ -100,7 +100,9 @@ class MigrationChecksIT {
         assertEquals(0, process.waitFor());
         CommandRun again = migrate(check).exited(0);
         assertTrue(again.out().endsWith("the checks have passed with 1 warning\n"), again::out);
-        assertEquals("OK", targets.get(2).reply("AUTH", "app", "hidden"));
+        check[0] = "--cut-over";
+migrate(check).exited(0);
+assertEquals("OK", targets.get(2).reply("AUTH", "app", "hidden"));
     }
 
     @Test

@@ -81,8 +81,9 @@ class GroupLoginsIT {
         lost.awaitReply("value", "GET", "key");
 
         new StandaloneGroup(group.nodes()).awaitHealthy();
+        group.nodes().awaitInSync(2);
         first.kill();
-        second.text("GROUP", "FAILOVER", "FORCE");
+        second.text("GROUP", "FAILOVER", "TAKEOVER"); // in place of an election after the node timeout
         second.awaitCounting(1);
         Node spare = group.add().start();
         assertContains(

@@ -185,8 +185,9 @@ class GroupProceduresIT {
         tool(page.command("cairn group password --password-file FILE --finish", "-p", heir.port()))
                 .exited(0);
 
+        group.nodes().awaitInSync(2);
         dead.kill();
-        heir.text("GROUP", "FAILOVER", "FORCE"); // in place of the node timeout
+        heir.text("GROUP", "FAILOVER", "TAKEOVER"); // in place of an election after the node timeout
         heir.awaitCounting(1);
         NodeGroup added = NodeGroup.of(group.add(), group.add()).start();
         page = section("Replace a node").with("NODE", dead);

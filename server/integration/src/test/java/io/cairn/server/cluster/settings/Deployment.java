@@ -19,7 +19,7 @@ interface Deployment {
 
     void handOver(Machine successor) throws IOException;
 
-    /** Kills the primary, and lets the others elect a successor. */
+    /** Kills the primary, and promotes a successor. */
     void losePrimary(Machine successor) throws IOException;
 
     /** Runs both calls of {@code cairn group password}. Returns false if the nodes have no ports for it. */

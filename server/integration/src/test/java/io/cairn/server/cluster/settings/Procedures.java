@@ -46,24 +46,15 @@ final class Procedures {
             "save", this::save,
             "edit and load", this::editAndLoad));
     private final Map<String, Procedure> operations = new TreeMap<>(Map.of(
-            "rewrite",
-            this::rewrite,
-            "edit and restart",
-            this::editAndRestart,
-            "restart",
-            this::restart,
-            "fail over",
-            this::failOver,
-            "lose a volume",
-            this::loseVolume,
-            "replace the primary",
-            this::replacePrimary,
-            "add and remove a node",
-            this::addAndRemove,
-            "restore",
-            this::restore,
-            "convert",
-            this::convert));
+            "rewrite", this::rewrite,
+            "edit and restart", this::editAndRestart,
+            "restart", this::restart,
+            "fail over", this::failOver,
+            "lose a volume", this::loseVolume,
+            "replace the primary", this::replacePrimary,
+            "add and remove a node", this::addAndRemove,
+            "restore", this::restore,
+            "convert", this::convert));
     private String currentFile = ""; // the text of a file that has all saved users, if it is known
     private boolean hasInheritedChange; // of a saved user, which was unsaved when the primary took its role
     private int counter = 1000;

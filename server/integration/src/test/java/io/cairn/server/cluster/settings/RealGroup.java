@@ -103,7 +103,7 @@ final class RealGroup implements Deployment {
     @Override
     public void losePrimary(Machine successor) throws IOException {
         node(primary()).kill();
-        node(successor).text("GROUP", "FAILOVER", "FORCE"); // in place of the node timeout
+        node(successor).text("GROUP", "FAILOVER", "TAKEOVER"); // an election is repeated only after node timeouts
         node(successor).awaitCounting(1);
         settle();
     }
