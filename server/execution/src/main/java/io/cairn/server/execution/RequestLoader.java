@@ -87,7 +87,8 @@ final class RequestLoader {
                 runs.add(run);
             }
         }
-        return isDiskBusy || areFew(runs.size()) ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
+        boolean isSequential = isDiskBusy || areFew(runs.size());
+        return isSequential ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
     }
 
     private boolean areInMemory(List<WantedKey> own) {
