@@ -77,7 +77,17 @@ class MigrationChecksIT {
                 "900");
         old.text("ACL", "SETUSER", "app", "on", ">hidden", "~it's:*", "+@read", "-keys", "(+set ~other)");
         old.text("CONFIG", "SET", "requirepass", "hidden", "repl-diskless-sync-delay", 0);
-        NodeGroup targets = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes", "--group-share-settings", "yes", "--shutdown-timeout", "0", "--requirepass", "hidden")
+        NodeGroup targets = testbed.add(
+                        3,
+                        Program.IN_PROCESS,
+                        "--group-enabled",
+                        "yes",
+                        "--group-share-settings",
+                        "yes",
+                        "--shutdown-timeout",
+                        "0",
+                        "--requirepass",
+                        "hidden")
                 .start();
         Object[] check = {"--check", "-a", "hidden", old, targets.get(0), targets.get(1), targets.get(2)};
 
@@ -101,8 +111,8 @@ class MigrationChecksIT {
         CommandRun again = migrate(check).exited(0);
         assertTrue(again.out().endsWith("the checks have passed with 1 warning\n"), again::out);
         check[0] = "--cut-over";
-migrate(check).exited(0);
-assertEquals("OK", targets.get(2).reply("AUTH", "app", "hidden"));
+        migrate(check).exited(0);
+        assertEquals("OK", targets.get(2).reply("AUTH", "app", "hidden"));
     }
 
     @Test
