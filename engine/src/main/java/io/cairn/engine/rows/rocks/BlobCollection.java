@@ -34,11 +34,13 @@ final class BlobCollection {
 
     /** Enables or disables collection according to the garbage and the free space. A change writes an options file. */
     synchronized void adjust(long usableBytes) {
-        for (Family family : Family.values()) {
-            if (database.tuning().collectsBlobsOnDemand(family)) {
-                adjust(family, usableBytes);
+        database.work("read its options", db -> {
+            for (Family family : Family.values()) {
+                if (database.tuning().collectsBlobsOnDemand(family)) {
+                    adjust(family, usableBytes);
+                }
             }
-        }
+        });
     }
 
     private void adjust(Family family, long usableBytes) {

@@ -619,7 +619,12 @@ public final class RocksDatabase {
 
     /** Whether automatic compactions are enabled now. The tuning has only the options at the start. */
     boolean compactsAutomatically(Family family) {
-        return areCompactionsResumed || !tuning.familyOptions(family).disableAutoCompactions();
+        int stripe = gate.enter();
+        try {
+            return areCompactionsResumed || !tuning.familyOptions(family).disableAutoCompactions();
+        } finally {
+            gate.leave(stripe);
+        }
     }
 
     /** Whether RocksDB is compacting a column family or is about to. */

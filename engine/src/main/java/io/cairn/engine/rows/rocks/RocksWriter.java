@@ -458,18 +458,18 @@ public final class RocksWriter implements AutoCloseable {
     public synchronized void fitFileSize(Family family, long familyBytes) {
         long fitting = Math.max(MIN_FILE_BYTES, Long.highestOneBit(familyBytes / MIN_FILES));
         long bytes = Math.min(RocksTuning.FILE_BYTES, fitting);
-        if (familyBytes < RocksTuning.FILE_BYTES
-                || bytes == fileBytes.getOrDefault(family, RocksTuning.FILE_BYTES)
-                || database.tuning().familyOptions(family).targetFileSizeBase() != RocksTuning.FILE_BYTES) {
+        if (familyBytes < RocksTuning.FILE_BYTES || bytes == fileBytes.getOrDefault(family, RocksTuning.FILE_BYTES)) {
             return;
         }
-        database.work(
-                "change the file size",
-                db -> db.setOptions(
+        database.work("change the file size", db -> {
+            if (database.tuning().familyOptions(family).targetFileSizeBase() == RocksTuning.FILE_BYTES) {
+                db.setOptions(
                         database.handle(family),
                         MutableColumnFamilyOptions.builder()
                                 .setTargetFileSizeBase(bytes)
-                                .build()));
+                                .build());
+            }
+        });
         fileBytes.put(family, bytes);
     }
 

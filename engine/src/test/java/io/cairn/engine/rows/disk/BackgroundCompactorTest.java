@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
@@ -330,8 +331,7 @@ final class BackgroundCompactorTest {
     }
 
     /** At this rate the range would take more than a minute. */
-    @Test
-    void cancellingStopsTheRangeInProgress() throws Exception {
+    private FutureTask<?> startSlowCompaction() throws Exception {
         open();
         flush(IntStream.range(0, 2000), ROW_BYTES);
         flush(IntStream.range(0, 100), DELETED);
@@ -346,6 +346,27 @@ final class BackgroundCompactorTest {
                 () -> !store.files().equals(files)
                         && store.db().getLiveFilesMetaData().stream()
                                 .anyMatch(file -> file.size() > MB && file.beingCompacted()));
+        return round;
+    }
+
+    @Test
+    void closingStopsTheRangeInProgress() throws Exception {
+        FutureTask<?> round = startSlowCompaction();
+        store.close();
+        try {
+            round.get();
+        } catch (ExecutionException e) { // the round may also end before the database is closed
+            assertTrue(String.valueOf(e.getCause()).endsWith("row store is closed"), e::toString);
+        }
+        open();
+        assertTrue(store.fileBytes() > 20e6);
+        assertEquals(Result.OK, compactManually());
+        assertEquals(19e6, (double) store.fileBytes(), 0.2e6);
+    }
+
+    @Test
+    void cancellingStopsTheRangeInProgress() throws Exception {
+        FutureTask<?> round = startSlowCompaction();
         assertTrue(store.manualCompaction().cancel());
         round.get();
         assertEquals(Result.CANCELLED, status().result());
