@@ -119,7 +119,7 @@ final class BackgroundCompactor {
                 check(nowMillis);
             }
             if (requested.isInProgress() && requested.request() != request) {
-                beginManual(requested.request(), nowMillis);
+                beginManual(requested.request(), nowMillis, spareBytes);
             }
             // Samples must not evict a cached block, which may be the last intact copy of a corrupt one.
             if (database.corruption().files().isEmpty()) {
@@ -210,13 +210,23 @@ final class BackgroundCompactor {
         return new CompactionPlan(state.family, state.files, partBytes);
     }
 
-    private void beginManual(long number, long nowMillis) {
+    /**
+     * The spare disk space at which a pass over files of this size stops. While a checkpoint keeps the replaced files, a
+     * pass frees nothing, and would otherwise use up the space that writes need.
+     */
+    private long marginBytes(long fileBytes) {
+        return Math.max(Math.min(fileBytes, 4 * partBytes), fileBytes / 8);
+    }
+
+    private void beginManual(long number, long nowMillis, LongSupplier spareBytes) {
         request = number;
         buffer.flush();
         families.forEach(state -> list(state, nowMillis));
         List<Part> parts =
                 families.stream().flatMap(state -> ranges(state).all().stream()).toList();
-        pass = new CompactionPass(writer, parts, () -> !manual.isInProgress(number));
+        // An operator must be able to compact when space is already short.
+        long margin = Math.min(marginBytes(database.fileBytes()), spareBytes.getAsLong() / 2);
+        pass = new CompactionPass(writer, parts, margin, () -> !manual.isInProgress(number));
     }
 
     /** Begins a pass over a column family if it needs one. */
@@ -231,6 +241,10 @@ final class BackgroundCompactor {
         List<Part> worthwhile = ranges(state).worthwhile(estimates.of(state), activity);
         boolean isComplete = isIdle && isTopHeavy(state);
         List<Part> parts = isComplete ? ranges(state).all() : worthwhile;
+        long margin = marginBytes(state.files.sum(Sst::bytes));
+        if (parts.isEmpty() || spareBytes.getAsLong() < margin) {
+            return;
+        }
         if (parts.stream()
                 .filter(part -> part.bytes() <= spareBytes.getAsLong()) // listing the inputs costs more
                 .anyMatch(part -> CompactionPass.fits(
@@ -238,7 +252,7 @@ final class BackgroundCompactor {
                         spareBytes.getAsLong()))) {
             buffer.flush();
             state.nextPassMillis = nowMillis + BUSY_PASS_MILLIS;
-            pass = new CompactionPass(writer, parts, () -> isComplete && !isIdle());
+            pass = new CompactionPass(writer, parts, margin, () -> isComplete && !isIdle());
         }
     }
 

@@ -24,16 +24,22 @@ final class CompactionPass {
     private final RocksWriter writer;
     private final Queue<Part> parts;
     private final BooleanSupplier isCancelled;
+    private final long marginBytes;
     private final long totalBytes;
     private long doneBytes;
     private boolean collectsBlobs;
     private Result result = Result.OK;
 
-    /** Creates a pass. Any thread may evaluate {@code isCancelled}. */
-    CompactionPass(RocksWriter writer, List<Part> parts, BooleanSupplier isCancelled) {
+    /**
+     * Creates a pass. Any thread may evaluate {@code isCancelled}.
+     *
+     * @param marginBytes the spare disk space below which no part is compacted
+     */
+    CompactionPass(RocksWriter writer, List<Part> parts, long marginBytes, BooleanSupplier isCancelled) {
         this.writer = writer;
         this.parts = new ArrayDeque<>(parts);
         this.isCancelled = isCancelled;
+        this.marginBytes = marginBytes;
         this.totalBytes = parts.stream().mapToLong(Part::bytes).sum();
     }
 
@@ -86,7 +92,7 @@ final class CompactionPass {
             return 0;
         }
         long bytes = inputs.stream().mapToLong(Sst::bytes).sum();
-        if (!fits(inputs, spareBytes)) {
+        if (spareBytes < marginBytes || !fits(inputs, spareBytes)) {
             result = result == Result.OK ? Result.NO_SPACE : result;
             return 0;
         }

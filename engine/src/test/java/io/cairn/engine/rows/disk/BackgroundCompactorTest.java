@@ -14,6 +14,7 @@ import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
@@ -21,6 +22,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +47,7 @@ final class BackgroundCompactorTest {
     private RocksRowStore store;
     private long nowMillis;
     private long spareBytes = Long.MAX_VALUE;
+    private LongSupplier usedBytes = () -> 0; // of the spare bytes
 
     private void open() {
         open("rows", MB / 2, 0, "disable_auto_compactions=true");
@@ -104,7 +107,7 @@ final class BackgroundCompactorTest {
     private void idle(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            store.reclaimDeleted(nowMillis, () -> spareBytes);
+            store.reclaimDeleted(nowMillis, () -> spareBytes - usedBytes.getAsLong());
         }
     }
 
@@ -260,6 +263,27 @@ final class BackgroundCompactorTest {
         assertEquals(!isManual ? 0 : isBusy ? 66 : 100, status().percent(), 1);
         second.run();
         assertEquals(3e6, (double) store.fileBytes(), 0.5e6);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void leavesSpaceForWritesWhileACheckpointKeepsTheReplacedFiles(boolean isManual) {
+        open();
+        writeFiles(15, isManual ? 5 : 50);
+        Path rows = directory.resolve("rows");
+        Path checkpoint = directory.resolve("checkpoint");
+        store.link(checkpoint);
+        spareBytes = isManual ? 14_000_000 : 10_000_000;
+        usedBytes = () -> store.files().stream()
+                .filter(name -> !Files.exists(checkpoint.resolve(name)))
+                .mapToLong(name -> rows.resolve(name).toFile().length())
+                .sum();
+        if (isManual) {
+            assertEquals(Result.NO_SPACE, compactManually());
+        }
+        idle(100);
+        long used = usedBytes.getAsLong();
+        assertTrue(used > MB && spareBytes - used > 5e6, used + " bytes");
     }
 
     // ---- manual compactions
