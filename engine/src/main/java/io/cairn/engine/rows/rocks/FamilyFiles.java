@@ -4,8 +4,10 @@ import io.cairn.engine.rows.Family;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.LevelMetaData;
@@ -137,10 +139,15 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
                 known = merged.size();
                 merged = touched(ofLevel, from, to, merged);
             }
-            List<Sst> read = level == 0 ? merged : touched(ofLevel, from, to, above);
-            // A file of level 0 spans all keys, but is divided when it passes through an empty base level.
-            boolean isDivided = level > baseLevel && !above.isEmpty() && above.get(0).level == 0;
-            inputs.addAll(isDivided ? near(read, from, to, maxCompactionBytes) : read);
+            if (level == 0) {
+                inputs.addAll(merged);
+                continue;
+            }
+            // The level above may keep its files, or get new ones with the keys of any input so far.
+            Set<Sst> read = new LinkedHashSet<>(touched(ofLevel, from, to, above));
+            List<Sst> reached = touched(ofLevel, from, to, inputs);
+            read.addAll(level > baseLevel ? near(reached, from, to, maxCompactionBytes) : reached);
+            inputs.addAll(read);
             above = merged;
         }
         return inputs;
