@@ -247,7 +247,8 @@ public final class ConfigFile {
         List<String> lines = new ArrayList<>();
         Set<Directive> written = new HashSet<>();
         boolean signed = false;
-        for (String line : old) {
+        for (int i = 0; i < old.size(); i++) {
+            String line = old.get(i);
             signed |= line.equals(SIGNATURE);
             if (isUser(line)) {
                 continue; // the current users are appended below
@@ -255,7 +256,9 @@ public final class ConfigFile {
             Directive directive = directive(configuration, line);
             if (directive == null) {
                 lines.add(line);
-            } else if (!mustFollowIncludes(configuration, directive) && written.add(directive)) {
+            } else if (!mustFollowIncludes(configuration, directive)
+                    && !isRepeatedSecret(configuration, directive, old.subList(i + 1, old.size()))
+                    && written.add(directive)) {
                 add(lines, configuration, directive);
             }
         }
@@ -271,6 +274,11 @@ public final class ConfigFile {
         }
         lines.addAll(added);
         return lines;
+    }
+
+    /** Whether a later line sets the same password. The last line is kept, because it may override an included file. */
+    private static boolean isRepeatedSecret(Configuration configuration, Directive directive, List<String> later) {
+        return directive.secret() && later.stream().anyMatch(line -> directive.equals(directive(configuration, line)));
     }
 
     /** Whether a password has changed that an included file sets, which would restore it after an earlier line. */

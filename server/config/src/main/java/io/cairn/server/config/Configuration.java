@@ -54,7 +54,7 @@ public final class Configuration {
     private final boolean isEmbedded;
     private final Object rereading = new Object(); // guards the state of the loader
     private volatile Supplier<List<String>> users = List::of;
-    private volatile Consumer<String> password = value -> {};
+    private volatile Consumer<String> password = value -> note(Directives.REQUIREPASS, value);
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
     private volatile Consumer<Configuration> loader = again -> {};
@@ -308,7 +308,7 @@ public final class Configuration {
      * Connects the configuration to the ACL users.
      *
      * @param current supplies the names and rules of the users, in the syntax of the file
-     * @param newPassword receives each new value of {@code requirepass}
+     * @param newPassword applies each new value of {@code requirepass}, and stores it with {@link #note}
      */
     public void users(Supplier<List<String>> current, Consumer<String> newPassword) {
         users = current;
@@ -372,7 +372,7 @@ public final class Configuration {
         Map<Directive, String> before = new LinkedHashMap<>();
         next.forEach((directive, value) -> before.put(directive, text(directive)));
         // Store all values first, because some are valid only in combination.
-        next.forEach((directive, value) -> values.put(directive.name(), value));
+        next.forEach(this::store);
         List<Directive> done = new ArrayList<>();
         for (Map.Entry<Directive, String> change : next.entrySet()) {
             Directive directive = change.getKey();
@@ -380,7 +380,7 @@ public final class Configuration {
             try {
                 notifyListeners(directive, change.getValue());
             } catch (ConfigException e) {
-                before.forEach((undone, old) -> values.put(undone.name(), old));
+                before.forEach(this::store);
                 Collections.reverse(done);
                 done.forEach(undone -> restore(undone, String.valueOf(before.get(undone))));
                 throw failed(directive.name(), String.valueOf(e.getMessage()));
@@ -389,11 +389,22 @@ public final class Configuration {
         for (Directive directive : next.keySet()) {
             afterSet.getOrDefault(directive.name(), List.of()).forEach(Runnable::run);
         }
-        if (next.containsKey(Directives.REQUIREPASS)) {
-            password.accept(text(Directives.REQUIREPASS));
+        String newPassword = next.get(Directives.REQUIREPASS);
+        if (newPassword != null) {
+            password.accept(newPassword);
         }
         if (next.containsKey(Directives.SAVE)) {
             saveAsSet();
+        }
+    }
+
+    /**
+     * Stores any value except that of {@code requirepass}, which must change together with the default user. A concurrent
+     * ACL command would otherwise treat it as revoked.
+     */
+    private void store(Directive directive, String value) {
+        if (!directive.equals(Directives.REQUIREPASS)) {
+            note(directive, value);
         }
     }
 

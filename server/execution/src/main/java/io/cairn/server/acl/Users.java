@@ -25,6 +25,8 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The registry of ACL users. {@code default} always exists, and unauthenticated clients act as that user if it needs no
@@ -50,6 +52,8 @@ public final class Users implements AutoCloseable {
 
     /** The name of the user that new clients start as. */
     public static final String DEFAULT = "default";
+
+    private static final Logger LOG = LoggerFactory.getLogger(Users.class);
 
     private static final String BOTH =
             "Configuring Redis with users defined in redis.conf and at the same setting an ACL"
@@ -255,6 +259,7 @@ public final class Users implements AutoCloseable {
         UserDraft draft = UserDraft.of(Objects.requireNonNull(first.user()), opensChannels());
         draft.apply("resetpass");
         draft.apply(value.isEmpty() ? "nopass" : rule(value));
+        configuration.note(Directives.REQUIREPASS, value);
         become(DEFAULT, draft.user());
         configuration.note(Directives.REQUIREPASS_HASHES, "");
     }
@@ -381,6 +386,13 @@ public final class Users implements AutoCloseable {
                 .filter(name -> !next.containsKey(name) && !name.equals(DEFAULT))
                 .toList()
                 .forEach(this::delete);
+        User defined = next.get(DEFAULT);
+        if (defined != null
+                && defined.isOpen()
+                && !configuration.text(Directives.REQUIREPASS_HASHES).isEmpty()) {
+            LOG.warn("requirepass-hashes overrides nopass in the definition of the default user;"
+                    + " to remove the password, run ACL SETUSER default nopass");
+        }
         become(DEFAULT, guarded(next.getOrDefault(DEFAULT, everything(known())), configuration));
         next.forEach((name, user) -> {
             if (!name.equals(DEFAULT)) {

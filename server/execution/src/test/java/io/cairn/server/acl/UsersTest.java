@@ -185,6 +185,25 @@ class UsersTest {
     }
 
     @Test
+    void aRewriteKeepsThePasswordThatOverridesAnIncludedFile() throws IOException {
+        Files.writeString(directory.resolve("secret.conf"), "requirepass old\n");
+        load("requirepass first\ninclude secret.conf\nrequirepass any\n");
+        set("secret");
+        assertEquals(List.of("requirepass secret"), rewritten());
+        assertOnlySecret(restart());
+    }
+
+    @Test
+    void anAclCommandDuringConfigSetDoesNotRemoveThePassword() throws IOException {
+        Users users = load("requirepass old\n");
+        configuration.follow(Directives.MAXCLIENTS, value -> users.change(bytes("app"), List.of(bytes("on"))));
+        configuration.set(List.of(
+                new Configuration.Change("requirepass", "secret"), new Configuration.Change("maxclients", "100")));
+        assertOnlySecret(users);
+        assertEquals("secret", configuration.text(Directives.REQUIREPASS));
+    }
+
+    @Test
     void refusesInvalidHashesWithoutRevealingThem() {
         String refusal = refusal("requirepass-hashes s3cret");
         assertTrue(refusal.startsWith("requirepass-hashes: ") && !refusal.contains("s3cret"), refusal);
