@@ -437,7 +437,7 @@ public final class Directives {
             .fixed()
             .secret()
             .doc(
-                    "Takes the place of an empty requirepass: SHA-256 hashes separated by commas, or none to accept no password. CONFIG REWRITE writes it if there is an aclfile and an ACL command has replaced the password of requirepass.");
+                    "Takes the place of an empty requirepass: SHA-256 hashes separated by commas, or none to reject every password. CONFIG REWRITE writes it if there is an aclfile and that file or an ACL command has replaced the password of requirepass.");
     public static final Directive ACLFILE = SECURITY.directive(Kind.TEXT, "aclfile", "")
             .fixed()
             .doc(
