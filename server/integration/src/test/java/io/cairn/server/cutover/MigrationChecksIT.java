@@ -116,6 +116,64 @@ class MigrationChecksIT {
     }
 
     @Test
+    void suggestsNoCommandThatOpensTheTarget() throws IOException {
+        String[] admin = "--user admin on >secret ~* &* +@all".split(" ");
+        Node old = redis(admin);
+        Node cairn = cairn(admin);
+        old.text("ACL", "SETUSER", "guest", "on", "nopass", "+@all");
+        old.text("ACL", "SETUSER", "former", "on", ">former");
+        cairn.text("ACL", "SETUSER", "former", "off");
+        cairn.text("ACL", "SETUSER", "default", "off");
+        String login = "redis://admin:secret@";
+
+        CommandRun run = check(login + old, login + cairn).exited(3);
+
+        assertPrints(run, "default is missing or disabled", "guest is missing", "former is missing or disabled");
+        assertFalse(run.out().contains(" reset "), run::out);
+    }
+
+    @Test
+    void suggestsNoCommandThatCreatesAUserWithoutItsPasswords() throws Exception {
+        Node old = redis("--user", "app", "on", ">app");
+        Node cairn = cairn();
+        String command = check(old, cairn)
+                .exited(3)
+                .out()
+                .lines()
+                .filter(line -> line.contains("ACL SETUSER app"))
+                .findFirst()
+                .orElseThrow();
+        old.text("CONFIG", "SET", "requirepass", "one");
+
+        Process shell = new ProcessBuilder("sh", "-c", command)
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(shell.getInputStream().readAllBytes(), UTF_8);
+        shell.waitFor();
+        assertTrue(output.contains("cannot-read-the-passwords"), output);
+        assertEquals("[default]", cairn.text("ACL", "USERS"));
+
+        cairn.text("CONFIG", "SET", "requirepass", "two");
+        CommandRun run = check("redis://default:one@" + old, "redis://default:two@" + cairn)
+                .exited(3);
+        assertPrints(run, "app is missing");
+        assertFalse(run.out().contains("ACL SETUSER app"), run::out);
+    }
+
+    @Test
+    void namesTheTargetWhosePasswordsDiffer() throws IOException {
+        Node first = cairn("--group-enabled", "yes", "--requirepass", "one", "--masterauth", "one");
+        Node second = cairn("--group-enabled", "yes", "--requirepass", "one", "--masterauth", "one");
+        Node faulty = cairn("--group-enabled", "yes", "--requirepass", "two", "--masterauth", "two");
+        String login = "redis://default:one@";
+        assertPrints(
+                migrate("--check", "--no-scan", redis(), login + first, login + second, "redis://default:two@" + faulty)
+                        .exited(3),
+                first + " cannot log in to " + faulty,
+                faulty + " cannot log in to " + second);
+    }
+
+    @Test
     void refusesATargetThatIsMoreOpen() throws IOException {
         String[] admin = "--user admin on >secret ~* &* +@all --masteruser admin --masterauth secret".split(" ");
         Node old = redis(admin);

@@ -67,23 +67,36 @@ final class Findings {
     /** Prints the new findings. */
     void print() {
         pending.forEach((parts, lines) -> {
-            StringBuilder text = new StringBuilder(parts.get(0));
-            for (int i = 1; i < parts.size(); i++) {
-                text.append(targetsAt(i - 1, lines)).append(parts.get(i));
+            for (String line : merged(parts, lines)) {
+                console.line(line);
+                problems += line.startsWith("problem:") ? 1 : 0;
+                warnings += line.startsWith("warning:") ? 1 : 0;
             }
-            console.line(text.toString());
-            problems += parts.get(0).startsWith("problem:") ? 1 : 0;
-            warnings += parts.get(0).startsWith("warning:") ? 1 : 0;
         });
         pending.clear();
     }
 
+    /** Merges lines that differ only in their targets. Lines about pairs stay separate unless all pairs are affected. */
+    private List<String> merged(List<String> parts, List<String> lines) {
+        boolean namesPairs =
+                lines.stream().anyMatch(line -> Set.copyOf(targetsIn(line)).size() > 1);
+        if (namesPairs && lines.size() < targetCount * (targetCount - 1)) {
+            return lines;
+        }
+        StringBuilder text = new StringBuilder(parts.get(0));
+        for (int i = 1; i < parts.size(); i++) {
+            text.append(targetsAt(i - 1, lines)).append(parts.get(i));
+        }
+        return List.of(text.toString());
+    }
+
+    private List<String> targetsIn(String line) {
+        return target.matcher(line).results().map(MatchResult::group).toList();
+    }
+
     /** Describes the targets that otherwise equal lines name at one position. */
     private String targetsAt(int position, List<String> lines) {
-        List<List<String>> named = lines.stream()
-                .map(line ->
-                        target.matcher(line).results().map(MatchResult::group).toList())
-                .toList();
+        List<List<String>> named = lines.stream().map(this::targetsIn).toList();
         List<String> names =
                 named.stream().map(each -> each.get(position)).distinct().toList();
         if (names.size() == 1) {

@@ -41,14 +41,24 @@ final class Fixes {
         }
     }
 
-    /** Defines a user with the rules that it has on the source, from which the shell fetches the hashes. */
+    /**
+     * Defines a user with the rules that it has on the source, from which the shell fetches the hashes. It does nothing if
+     * the servers need different passwords, because there is only one REDISCLI_AUTH.
+     */
     void copyUser(Participant source, Participant target, String name, List<String> rules) throws IOException {
+        List<String> from = source.address().login().credentials();
+        List<String> to = target.address().login().credentials();
+        if (!from.isEmpty() && !to.isEmpty() && !from.get(from.size() - 1).equals(to.get(to.size() - 1))) {
+            return;
+        }
         String text = rules.stream()
                 .filter(rule -> !rule.startsWith("#"))
                 .map(Fixes::quoted)
                 .collect(Collectors.joining(" "));
         if (rules.stream().anyMatch(rule -> rule.startsWith("#"))) {
-            text += " $(" + client(source) + " ACL GETUSER " + quoted(name) + " | sed -En 's/^[0-9a-f]{64}$/#&/p')";
+            // If no hash arrives, an invalid rule makes ACL SETUSER fail instead of creating an unusable user.
+            text += " $(" + client(source) + " ACL GETUSER " + quoted(name) + " | sed -En 's/^[0-9a-f]{64}$/#&/p'"
+                    + " | grep . || echo cannot-read-the-passwords)";
         }
         of(target).users().put(name, text);
     }

@@ -46,7 +46,10 @@ final class UserChecks {
         String user = "the user " + name;
         if (before.contains("on") && !after.contains("on")) {
             findings.problem(user + " is missing or disabled on " + target, COPY_LINE);
-            findings.fixes().copyUser(source, target, name, rulesInOrder(name));
+            // Only the operator can decide to enable a disabled user, or to admit one without a password.
+            if (after.isEmpty() && !before.contains("nopass")) {
+                findings.fixes().copyUser(source, target, name, rulesInOrder(name));
+            }
         } else if (before.contains("on") && !before.equals(after)) {
             findings.warning(user + " has other passwords or rules on " + target, "compare ACL LIST");
         } else if (!before.contains("on") && after.contains("on")) {
