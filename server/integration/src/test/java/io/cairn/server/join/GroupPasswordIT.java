@@ -179,6 +179,28 @@ class GroupPasswordIT {
     }
 
     @Test
+    void leavesTheAclFilesAloneIfAConfigurationIsReadOnly() throws IOException {
+        NodeGroup nodes = create(Program.IN_PROCESS, new LoginSetup(false, true, false));
+        Files.createDirectory(Path.of(group.configFile(nodes.get(2)) + ".tmp"));
+        tool(arguments(NEW, "default")).exited(1).assertOneLine(nodes.get(2) + " cannot save");
+        for (Node node : nodes) {
+            assertFalse(Files.readString(group.userFile(node)).contains("user default"));
+        }
+    }
+
+    @Test
+    void warnsThatItOverridesAnIncludedFile() throws IOException {
+        Node node =
+                create(Program.IN_PROCESS, new LoginSetup(true, false, false)).get(2);
+        Path included =
+                Files.writeString(testbed.directory().resolve("secret.conf"), "requirepass " + initial("default"));
+        ConfiguredGroup.edit(group.configFile(node), "^requirepass .*", "include " + included);
+        group.restart(node);
+        String messages = tool(arguments(NEW, "app")).exited(0).messages();
+        assertTrue(messages.contains("warning: CONFIG REWRITE has saved the passwords of " + node), messages);
+    }
+
+    @Test
     void refusesWhatItCannotCompleteBeforeAnyChange() throws IOException {
         NodeGroup nodes = create(Program.IN_PROCESS, new LoginSetup(true, true, true));
         Node last = nodes.get(2);

@@ -8,11 +8,11 @@ import io.cairn.server.tool.ToolException;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One user on one node of a group, and the directives that decide where its passwords are stored. All commands use one
@@ -24,6 +24,7 @@ final class MemberLogins implements Closeable {
     private final ServerSession session;
     private final Consumer<String> steps;
     private final Map<String, String> directives = new HashMap<>();
+    private boolean hasIncludedPasswords;
 
     /** @param steps receives the address and the name of each command that has changed the node */
     MemberLogins(Address address, Login login, String user, Consumer<String> steps) throws IOException {
@@ -36,7 +37,9 @@ final class MemberLogins implements Closeable {
     /** Reads the directives, and fails if the password cannot be changed on this node. */
     void inspect() throws IOException {
         try {
-            if (session.call("GROUP", "PASSWORD-SOURCE", user).equals("arguments")) {
+            String source = session.call("GROUP", "PASSWORD-SOURCE", user);
+            hasIncludedPasswords = source.equals("includes");
+            if (source.equals("arguments")) {
                 throw new ToolException(
                         address + " takes this password from its arguments, so a restart would undo the change",
                         "with the Helm chart, follow \"Rotate the password\" in docs/operate/kubernetes.md, and otherwise "
@@ -129,27 +132,36 @@ final class MemberLogins implements Closeable {
         steps.accept(address + " " + command[0] + " " + command[1]);
     }
 
-    /** Writes the files that hold the user's passwords, and returns the errors of those that cannot be written. */
-    List<String> save() throws IOException {
-        List<String> errors = new ArrayList<>();
-        boolean hasAclFile = !directive("aclfile").isEmpty();
-        if (hasAclFile) {
-            save(errors, "ACL", "SAVE");
-        }
-        if (!hasAclFile || usesMasterauth() || usesRequirepass()) {
-            save(errors, "CONFIG", "REWRITE");
-        }
-        return errors;
+    /** Writes the ACL file, if there is one. Returns the error if it cannot be written. */
+    @Nullable
+    String saveAclFile() throws IOException {
+        return directive("aclfile").isEmpty() ? null : save("ACL", "SAVE");
     }
 
-    private void save(List<String> errors, String... command) throws IOException {
+    /** Writes the configuration file, if it holds the user's passwords. Returns the error if it cannot be written. */
+    @Nullable
+    String saveConfiguration() throws IOException {
+        return usesConfiguration() ? save("CONFIG", "REWRITE") : null;
+    }
+
+    /** Whether {@link #saveConfiguration} overrides passwords of included files. */
+    boolean overridesIncludes() {
+        return hasIncludedPasswords && usesConfiguration();
+    }
+
+    private boolean usesConfiguration() {
+        return directive("aclfile").isEmpty() || usesMasterauth() || usesRequirepass();
+    }
+
+    private @Nullable String save(String... command) throws IOException {
         try {
             change(command);
+            return null;
         } catch (RefusedException e) {
             if (!e.error().startsWith("ERR")) {
                 throw e;
             }
-            errors.add(e.error());
+            return e.error();
         }
     }
 

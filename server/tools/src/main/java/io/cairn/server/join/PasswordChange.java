@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to change a password on all nodes of a group. Each step is saved on all nodes before the next one begins,
@@ -50,9 +51,7 @@ final class PasswordChange implements Closeable {
                         "check the password file, and run this command without --finish first");
             }
         }
-        for (MemberLogins member : members) {
-            save(member);
-        }
+        checkFiles();
         add();
         for (MemberLogins member : members) {
             if (member.usesMasterauth()) {
@@ -126,8 +125,32 @@ final class PasswordChange implements Closeable {
         }
     }
 
+    /**
+     * Saves the files before any change. The ACL files come last, because a saved {@code default} overrides the
+     * {@code requirepass} that the operator edits if a configuration file is read-only.
+     */
+    private void checkFiles() throws IOException {
+        for (MemberLogins member : members) {
+            String error = member.saveConfiguration();
+            checkSaved(member, error);
+            if (error == null && member.overridesIncludes()) {
+                warnings.add(
+                        "CONFIG REWRITE has saved the passwords of " + member.address()
+                                + " in its main configuration file, so later edits of the passwords in included files may have no effect");
+            }
+        }
+        for (MemberLogins member : members) {
+            checkSaved(member, member.saveAclFile());
+        }
+    }
+
     private void save(MemberLogins member) throws IOException {
-        for (String error : member.save()) {
+        checkSaved(member, member.saveAclFile());
+        checkSaved(member, member.saveConfiguration());
+    }
+
+    private void checkSaved(MemberLogins member, @Nullable String error) throws ToolException {
+        if (error != null) {
             String problem = member.address() + " cannot save the password (" + error + ")";
             if (!isShared()) {
                 throw new ToolException(

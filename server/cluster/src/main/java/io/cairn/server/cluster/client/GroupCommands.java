@@ -87,6 +87,7 @@ public final class GroupCommands {
                         "    Describe each known node on one line, in the format of CLUSTER NODES.",
                         "PASSWORD-SOURCE <username>",
                         "    Return whether a restart takes the user's password from 'arguments' or from 'files'.",
+                        "    The reply is 'includes' instead of 'files' if an included file defines any login.",
                         "REPLICATE <node-id>",
                         "    Make this node a replica of the group's primary.",
                         "RESET-SETTINGS ALL | DIRECTIVE <name> | USER <name>",
@@ -123,7 +124,10 @@ public final class GroupCommands {
     private Reply passwordSource(Call call) {
         control();
         String user = new String(call.arg(2), StandardCharsets.UTF_8);
-        return Reply.bulk(PasswordSource.isArgument(configuration, user) ? "arguments" : "files");
+        if (PasswordSource.isArgument(configuration, user)) {
+            return Reply.bulk("arguments");
+        }
+        return Reply.bulk(PasswordSource.hasIncludes(configuration) ? "includes" : "files");
     }
 
     private Reply writesAfter(Call call) {

@@ -44,7 +44,21 @@ public final class PasswordSource {
                         configuration.userLines().stream()
                                 .filter(line -> line.name().equals(bytes))
                                 .map(UserLine::source))
-                .map(Path::of)
-                .anyMatch(source -> !source.isAbsolute() || !Files.isRegularFile(source));
+                .anyMatch(source -> !isFile(source));
+    }
+
+    /** Whether an included file defines any user, {@code requirepass} or {@code masterauth}. It accesses the disk. */
+    public static boolean hasIncludes(Configuration configuration) {
+        return Stream.concat(
+                        Stream.of(Directives.REQUIREPASS, Directives.MASTERAUTH)
+                                .flatMap(each -> Stream.ofNullable(configuration.origin(each)))
+                                .map(ConfigLine::source),
+                        configuration.userLines().stream().map(UserLine::source))
+                .anyMatch(source -> !configuration.isMainFile(source) && isFile(source));
+    }
+
+    private static boolean isFile(String source) {
+        Path path = Path.of(source);
+        return path.isAbsolute() && Files.isRegularFile(path);
     }
 }
