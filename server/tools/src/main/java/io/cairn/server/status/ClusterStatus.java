@@ -40,6 +40,9 @@ record ClusterStatus(
     /** Nodes are queried concurrently, so that the timeouts of unresponsive ones do not add up. */
     private static final int MAX_THREADS = 64;
 
+    private static final String UNREACHABLE = "unreachable";
+    private static final String LOGIN_REFUSED = "login_refused";
+
     /**
      * A node of the cluster.
      *
@@ -54,7 +57,20 @@ record ClusterStatus(
             int slotCount,
             HealthLevel health,
             List<Problem> problems,
-            @Nullable NodeStatus status) {}
+            @Nullable NodeStatus status) {
+        boolean refusesLogin() {
+            return problems.stream().anyMatch(problem -> problem.code().equals(LOGIN_REFUSED));
+        }
+
+        /** The problems for the text output, which reports a refused login only once. */
+        List<Problem> shownProblems() {
+            return refusesLogin()
+                    ? problems.stream()
+                            .filter(problem -> !problem.code().equals(UNREACHABLE))
+                            .toList()
+                    : problems;
+        }
+    }
 
     /** Queries the other nodes, given a session with the first one and its status. */
     static ClusterStatus query(ServerAddress server, ServerSession first, NodeStatus own) throws IOException {
@@ -81,7 +97,7 @@ record ClusterStatus(
                     .orElse(HealthLevel.UNKNOWN);
             String state = info.text("cluster_state");
             return new ClusterStatus(
-                    worst.compareTo(HealthLevel.CRITICAL) > 0 || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
+                    worst == HealthLevel.DOWN || !state.equals("ok") ? HealthLevel.CRITICAL : worst,
                     state,
                     info.number("cluster_slots_ok"),
                     members,
@@ -103,7 +119,7 @@ record ClusterStatus(
                 if (member.slotCount() > 0 && status.role().equals("primary")) {
                     primary = status;
                 }
-            } else if (member.health() == HealthLevel.REFUSED) {
+            } else if (member.refusesLogin()) {
                 answers.put(member.address(), GroupReport.of(InfoFields.parse(""))); // it may well count for the quorum
             }
         }
@@ -153,18 +169,23 @@ record ClusterStatus(
         } catch (IOException e) {
             if (RefusedException.isLoginRefusal(e)
                     || (e instanceof RefusedException refused && refused.error().startsWith("NOPERM"))) {
-                return member(
-                        node,
-                        null,
-                        HealthLevel.REFUSED,
-                        List.of(new Problem(
-                                HealthLevel.CRITICAL,
-                                "login_refused",
-                                "The node is running, but refuses this login: " + Main.reason(e) + ".",
-                                "Give the user the same passwords and permissions on all nodes.")));
+                return refusing(node, e);
             }
             return down(node, "The node could not be queried: " + Main.reason(e) + ".", remedy);
         }
+    }
+
+    /** Scripts rely on {@code down} and {@code unreachable} for every node that could not be queried. */
+    private static Member refusing(ListedNode node, IOException refusal) {
+        String description = "The node is running, but refuses this login: " + Main.reason(refusal) + ".";
+        String remedy = "Give the user the same passwords and permissions on all nodes.";
+        return member(
+                node,
+                null,
+                HealthLevel.DOWN,
+                List.of(
+                        new Problem(HealthLevel.CRITICAL, UNREACHABLE, description, remedy),
+                        new Problem(HealthLevel.CRITICAL, LOGIN_REFUSED, description, remedy)));
     }
 
     private static Member down(ListedNode node, String description, String remedy) {
@@ -172,7 +193,7 @@ record ClusterStatus(
                 node,
                 null,
                 HealthLevel.DOWN,
-                List.of(new Problem(HealthLevel.CRITICAL, "unreachable", description, remedy)));
+                List.of(new Problem(HealthLevel.CRITICAL, UNREACHABLE, description, remedy)));
     }
 
     private static Member member(ListedNode node, NodeStatus status, List<Problem> problems) {

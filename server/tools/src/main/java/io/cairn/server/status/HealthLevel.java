@@ -9,8 +9,6 @@ enum HealthLevel {
     UNKNOWN,
     WARNING,
     CRITICAL,
-    /** The node is running, but refuses the login. */
-    REFUSED,
     /** The node could not be queried. */
     DOWN;
 

@@ -114,7 +114,7 @@ final class StatusText {
                     member.id()
                             .substring(0, Math.min(SHORT_ID_LENGTH, member.id().length())),
                     member.role(),
-                    member.health().toString(),
+                    member.refusesLogin() ? "refused" : member.health().toString(),
                     member.primaryId() == null ? Integer.toString(member.slotCount()) : NONE,
                     node == null ? NONE : String.format(Locale.ROOT, "%,d", node.keys()),
                     lag(member, cluster),
@@ -126,7 +126,7 @@ final class StatusText {
         if (cluster.group() != null) {
             print(cluster.group(), console);
         }
-        cluster.nodes().forEach(member -> print(member.problems(), " on " + member.address(), console));
+        cluster.nodes().forEach(member -> print(member.shownProblems(), " on " + member.address(), console));
     }
 
     private static void addRow(Table table, boolean isGroup, String... cells) {
