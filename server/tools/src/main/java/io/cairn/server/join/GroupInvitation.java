@@ -52,7 +52,8 @@ record GroupInvitation(Layout layout, Login login) {
             }
             primary.change(login, "MEET", node.ip(), Integer.toString(node.port()), info.text("group_bus_port"));
         }
-        throw new Rounds.Pending(node + " to receive the shared users; it still refuses the login");
+        throw new Rounds.Pending(node + " to receive the shared users; it still refuses the login."
+                + " If it is already a member, correct the user on that node");
     }
 
     private List<NodeView> sharingMembers(Address except) throws IOException {
@@ -82,7 +83,8 @@ record GroupInvitation(Layout layout, Login login) {
             }
             throw new ToolException(
                     node + " refuses both the login and INFO for the group's replication user",
-                    "start it with the current password of that user, and with +info among its rules",
+                    "if it is a member, give it the same passwords as the others; if it is new,"
+                            + " start it with the current password of that user, and with +info among its rules",
                     e);
         }
     }

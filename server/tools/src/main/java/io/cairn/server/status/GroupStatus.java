@@ -80,7 +80,7 @@ record GroupStatus(
                             + (local.equals("replication_user")
                                     ? "default is also the replication user (masteruser)"
                                     : "group-share-settings is off")
-                            + "; change it with cairn group password");
+                            + "; follow \"A new password\" in docs/operate/group-procedures.md");
         }
         return warnings;
     }

@@ -28,7 +28,7 @@ public final class RefusedException extends IOException {
 
     private static String remedy(String error) {
         if (error.startsWith("NOAUTH")) {
-            return " Give the password with --pass, --askpass or REDISCLI_AUTH.";
+            return " Give the password with --askpass, REDISCLI_AUTH or, if the command accepts it, --pass.";
         }
         if (error.startsWith("NOPERM")) {
             return "; grant the permission with ACL SETUSER, or choose another --user";

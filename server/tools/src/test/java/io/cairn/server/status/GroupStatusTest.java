@@ -68,8 +68,10 @@ class GroupStatusTest {
 
     @Test
     void warnsThatAPasswordIsNotShared() {
-        assertTrue(text(primary(3, 1, 2) + "group_password_local:not_sharing", "", "")
-                .endsWith("because group-share-settings is off; change it with cairn group password"));
+        assertTrue(
+                text(primary(3, 1, 2) + "group_password_local:not_sharing", "", "")
+                        .endsWith(
+                                "because group-share-settings is off; follow \"A new password\" in docs/operate/group-procedures.md"));
     }
 
     @Test
