@@ -141,7 +141,7 @@ volumes:
 
 {{/*
 What all containers have in common, ending with their mounts. Arguments: the root context, an image, resources, and
-optionally a dictionary with javaOptions, env and volumeMounts to add.
+optionally a dictionary with javaOptions, env and volumeMounts to add, and isNodeTool (see cairn.toolOptions).
 */}}
 {{- define "cairn.container" -}}
 {{- $values := (first .).Values }}
@@ -167,7 +167,7 @@ env:
     valueFrom:
       secretKeyRef:
         name: {{ required "auth.secretName is required, unless auth.enabled is false" $values.auth.secretName | quote }}
-        key: password
+        key: {{ if and $more.isNodeTool (eq (include "cairn.replicationUser" (first .)) "used") }}replication-password{{ else }}password{{ end }}
   {{- with $values.auth.secondSecretName }}
   - name: SECOND_PASSWORD
     valueFrom:
@@ -198,13 +198,14 @@ volumeMounts:
   {{- end }}
 {{- end }}
 
-{{/* What the containers that open the data directory have in common. Arguments: the root context and a Secret's name. */}}
+{{/* What the containers that open the data directory have in common. Arguments: the root context, a Secret's name,
+and whether the container runs a tool with cairn.toolOptions. */}}
 {{- define "cairn.dataContainer" -}}
 {{- $values := (first .).Values }}
-{{- $more := dict "javaOptions" $values.javaOptions "env" $values.extraEnv "volumeMounts" $values.extraVolumeMounts -}}
+{{- $more := dict "javaOptions" $values.javaOptions "env" $values.extraEnv "volumeMounts" $values.extraVolumeMounts "isNodeTool" (index . 2) -}}
 {{ include "cairn.container" (list (first .) $values.image $values.resources $more) }}
   - {name: data, mountPath: /data}
-{{- with last . }}
+{{- with index . 1 }}
 envFrom:
   - secretRef: {name: {{ quote . }}}
 {{- end }}
@@ -224,7 +225,7 @@ envFrom:
 {{ .Values.auth.replicationUser | default "none" }}
 {{- end }}
 
-{{/* The options with which the servers log in to each other. "cairn join" needs GROUP and QUORUM. */}}
+{{/* The options with which the servers log in to each other. "cairn join" needs the subcommands of GROUP and QUORUM. */}}
 {{- define "cairn.replicationLogin" -}}
 {{- $state := include "cairn.replicationUser" . }}
 {{- $options := list "--masterauth" "$(REDISCLI_AUTH)" }}
@@ -232,7 +233,7 @@ envFrom:
 {{- $options = list "--masteruser" "cairn-replica" "--masterauth" "$(CAIRN_REPLICA_PASSWORD)" }}
 {{- end }}
 {{- if ne $state "none" }}
-{{- $options = concat $options (splitList " " "--user cairn-replica on +psync +replconf +ping +info +group +quorum >$(CAIRN_REPLICA_PASSWORD)") }}
+{{- $options = concat $options (splitList " " "--user cairn-replica on +psync +replconf +ping +info +group|info +group|nodes +group|writes-after +group|create +group|meet +group|replicate +group|forget +quorum|leave >$(CAIRN_REPLICA_PASSWORD)") }}
 {{- if .Values.auth.secondSecretName }}
 {{- $options = append $options ">$(CAIRN_SECOND_REPLICA_PASSWORD)" }}
 {{- end }}
@@ -240,10 +241,11 @@ envFrom:
 {{- toYaml $options }}
 {{- end }}
 
-{{/* The options of the tools in a node's pod. The password of default may have changed at runtime. */}}
+{{/* The options of the tools in a node's pod. The password of default may have changed at runtime.
+Their containers set isNodeTool, which puts the password of this user into REDISCLI_AUTH. */}}
 {{- define "cairn.toolOptions" -}}
 {{- if eq (include "cairn.replicationUser" .) "used" -}}
-{{ toYaml (list "--user" "cairn-replica" "--pass" "$(CAIRN_REPLICA_PASSWORD)") }}
+{{ toYaml (list "--user" "cairn-replica") }}
 {{ end }}
 {{- include "cairn.tlsOptions" . }}
 {{- end }}

@@ -45,7 +45,7 @@ spec:
       {{- end }}
       {{- if $restores }}
         - name: restore
-          {{- include "cairn.dataContainer" (list . (.Values.restore.secretName | default .Values.backup.secretName)) | nindent 10 }}
+          {{- include "cairn.dataContainer" (list . (.Values.restore.secretName | default .Values.backup.secretName) true) | nindent 10 }}
           command:
             - cairn
             - backup
@@ -65,7 +65,7 @@ spec:
       {{- end }}
       {{- if $seeds }}
         - name: seed-replica
-          {{- include "cairn.dataContainer" (list . .Values.backup.secretName) | nindent 10 }}
+          {{- include "cairn.dataContainer" (list . .Values.backup.secretName true) | nindent 10 }}
           command:
             - cairn
             - backup
@@ -80,7 +80,7 @@ spec:
       {{- end }}
       containers:
         - name: server
-          {{- include "cairn.dataContainer" (list . .Values.backup.secretName) | nindent 10 }}
+          {{- include "cairn.dataContainer" (list . .Values.backup.secretName false) | nindent 10 }}
           command:
             - cairn
             - server
@@ -126,7 +126,7 @@ spec:
             timeoutSeconds: 5
         {{- if $isReplicated }}
         - name: join
-          {{- include "cairn.container" (list . .Values.image .Values.toolResources) | nindent 10 }}
+          {{- include "cairn.container" (list . .Values.image .Values.toolResources (dict "isNodeTool" true)) | nindent 10 }}
           command:
             - cairn
             - join
