@@ -5,19 +5,25 @@ import static io.cairn.testing.nodes.ConfiguredGroup.initial;
 import static io.cairn.testing.nodes.ConfiguredGroup.tool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.nodes.ConfiguredGroup;
 import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -49,6 +55,99 @@ class GroupLoginsIT {
         assertContains("replica  refused", status);
         assertContains(nodes.get(2) + " (unreachable)", status);
         assertFalse(status.matches("(?is).*(cluster|shard|slots).*"), status);
+        assertFalse(status.contains(replica + " (unreachable)"), status);
+
+        String json = CommandRun.of("status", "--json", "-p", primary.port(), "-a", "fresh")
+                .exited(3)
+                .out();
+        String member = "\"health\":\"down\",\"problems\":\\[[^]]*\"unreachable\"[^]]*\"login_refused\"";
+        assertTrue(Pattern.compile(member).matcher(json).find(), json);
+    }
+
+    @Test
+    void theReplicationUserOfTheHelmChartCanJoinButNotOverrideTheGroup() throws IOException {
+        String template = Files.readString(
+                Path.of(System.getProperty("cairn.root"), "packaging/helm/cairn/templates/_helpers.tpl"));
+        Matcher user = Pattern.compile("--user cairn-replica on [^>]+>").matcher(template);
+        assertTrue(user.find());
+        String arguments = user.group() + "secret --masteruser cairn-replica --masterauth secret"
+                + " --group-enabled yes --group-share-settings yes --shutdown-timeout 0";
+        NodeGroup nodes =
+                testbed.add(3, Program.IN_PROCESS, arguments.split(" ")).start();
+        Node lost = nodes.get(2);
+        CommandRun.withPassword(
+                        "secret", "group", "create", "--user", "cairn-replica", nodes.get(0), nodes.get(1), lost)
+                .exited(0);
+
+        lost.kill();
+        LocalFiles.deleteRecursively(lost.directory());
+        lost.start();
+        Path layout = Files.writeString(
+                testbed.directory().resolve("layout"), nodes.get(0) + " " + nodes.get(1) + " " + lost);
+        for (Node node : List.of(lost, nodes.get(0), nodes.get(1))) {
+            CommandRun.withPassword("secret", "join", "--user", "cairn-replica", "--layout", layout, node)
+                    .exited(0);
+        }
+
+        assertEquals("OK", lost.text("ACL", "DRYRUN", "cairn-replica", "QUORUM", "LEAVE"));
+        for (String command : List.of("QUORUM FORCE", "GROUP FAILOVER TAKEOVER", "GROUP RESET-SETTINGS ALL")) {
+            assertContains("no permissions", lost.text((Object[]) ("ACL DRYRUN cairn-replica " + command).split(" ")));
+        }
+    }
+
+    /** The arguments are those of the Helm chart in the steps of "Rotate the password". */
+    @Test
+    void rotatesAPasswordFromTheArgumentsAfterAChangeAtRuntime() throws IOException {
+        ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
+        String old = initial("default");
+        String both = "--requirepass %1$s --user default on >%1$s >%2$s allkeys allchannels allcommands";
+        group.awaitPrimary().text("CONFIG", "SET", "requirepass", "fresh");
+
+        restartAll(group, both.formatted(old, "new"));
+        group.awaitPrimary().text("ACL", "SETUSER", "default", ">new");
+        restartAll(group, both.formatted("new", old));
+        group.assertLogin(true, "default", "fresh");
+        group.assertLogin(true, "default", "new");
+        group.assertLogin(false, "default", old);
+        group.awaitPrimary().text("CONFIG", "SET", "requirepass", "new");
+        restartAll(group, "--requirepass new");
+
+        group.assertLogin(true, "default", "new");
+        group.assertLogin(false, "default", "fresh");
+        group.assertLogin(false, "default", old);
+        for (Node node : group.nodes()) {
+            assertFalse(node.text("INFO", "cluster").contains("group_settings_conflict"));
+        }
+    }
+
+    private static void restartAll(ConfiguredGroup group, String arguments) throws IOException {
+        for (Node node : group.nodes()) {
+            group.restart(node, arguments.split(" "));
+        }
+    }
+
+    @Test
+    void replacesADeadPrimaryAfterAnElection() throws IOException {
+        ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
+        Node dead = group.nodes().get(0);
+        NodeGroup survivors = group.nodes().without(dead);
+        dead.text("SET", "key", "value");
+        group.nodes().awaitInSync(2);
+        dead.kill();
+        for (Node node : survivors) {
+            node.text("CONFIG", "SET", "cluster-node-timeout", 2_000);
+        }
+        survivors.awaitOne("the election", Node::isPrimary).awaitCounting(1);
+        for (Node node : survivors) {
+            node.text("CONFIG", "SET", "cluster-node-timeout", Presets.NEVER_MILLIS);
+        }
+
+        Node spare = group.add().start();
+        tool("group", "create", spare, survivors.get(0), survivors.get(1)).exited(0);
+        tool("group", "remove", "-p", spare.port(), dead).exited(0);
+
+        spare.awaitReply("value", "GET", "key");
+        assertEquals("3", group.awaitPrimary().field("quorum_members"));
     }
 
     @Test

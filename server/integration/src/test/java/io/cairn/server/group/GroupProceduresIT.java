@@ -171,6 +171,25 @@ class GroupProceduresIT {
     }
 
     @Test
+    @Tag("full")
+    void newRequirepassByRestarts() throws Exception {
+        String line = "user default on >OLD >NEW ~* &* +@all";
+        assertContains(line, String.valueOf(PrintedProcedure.sections().get("By restarts")));
+        ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(false, false, true));
+        for (List<String> edit : List.of(
+                List.of("^requirepass .*", "$0\n" + line.replace("OLD", initial("default"))),
+                List.of("^masterauth .*", "masterauth NEW"),
+                List.of("^requirepass .*\nuser default .*", "requirepass NEW"))) {
+            for (Node node : group.nodes()) {
+                ConfiguredGroup.edit(group.configFile(node), edit.get(0), edit.get(1));
+                group.restart(node);
+            }
+            group.assertLogin(true, "default", "NEW");
+        }
+        group.assertLogin(false, "default", initial("default"));
+    }
+
+    @Test
     @Variant
     void newPasswordNewNodesAndTheWayBack() throws Exception {
         ConfiguredGroup group = new ConfiguredGroup(testbed, Program.CAIRN, new LoginSetup(true, false, true));
