@@ -276,8 +276,7 @@ final class BackgroundCompactor {
         Part part = current.next();
         if (part != null) {
             FamilyState state = families.get(part.family().ordinal());
-            list(state, nowMillis);
-            bytes = current.compactNext(state.files, spareBytes.getAsLong(), isIdle());
+            bytes = current.compactNext(() -> state.files.updated(database, state.family), spareBytes, isIdle());
             list(state, nowMillis);
             if (part.from() == null && part.to() == null && current.result() == Result.OK) {
                 state.compactedVersion = state.files.version();

@@ -4,11 +4,14 @@ import io.cairn.engine.rows.ManualCompaction.Result;
 import io.cairn.engine.rows.disk.CompactionPlan.Part;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
+import io.cairn.engine.rows.rocks.InputVerifier;
 import io.cairn.engine.rows.rocks.RocksWriter;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +25,7 @@ final class CompactionPass {
     private static final double SPACE_FACTOR = 1.5;
 
     private final RocksWriter writer;
+    private final InputVerifier verifier;
     private final Queue<Part> parts;
     private final BooleanSupplier isCancelled;
     private final long marginBytes;
@@ -37,6 +41,7 @@ final class CompactionPass {
      */
     CompactionPass(RocksWriter writer, List<Part> parts, long marginBytes, BooleanSupplier isCancelled) {
         this.writer = writer;
+        this.verifier = writer.newVerifier();
         this.parts = new ArrayDeque<>(parts);
         this.isCancelled = isCancelled;
         this.marginBytes = marginBytes;
@@ -69,21 +74,37 @@ final class CompactionPass {
             return;
         }
         collectsBlobs = true;
-        if (writer.areIntact(blobFiles, isCancelled)) {
+        if (verify(blobFiles)) {
             parts.addAll(more);
-        } else {
-            result = Result.ERR;
         }
     }
 
+    private boolean verify(List<String> names) {
+        if (verifier.areIntact(names, isCancelled)) {
+            return true;
+        }
+        result = isCancelled.getAsBoolean() ? Result.CANCELLED : Result.ERR;
+        return false;
+    }
+
+    /** Returns whether files fit and are intact, and otherwise records the reason as the result. */
+    private boolean admit(List<Sst> inputs, long spareBytes) {
+        if (spareBytes < marginBytes || !fits(inputs, spareBytes)) {
+            result = result == Result.OK ? Result.NO_SPACE : result;
+            return false;
+        }
+        return verify(inputs.stream().map(Sst::name).toList());
+    }
+
     /**
-     * Compacts or skips the next part, and returns about how many bytes that has read.
+     * Compacts or skips the next part, and returns about how many bytes its compaction has read.
      *
-     * @param files the current files of the part's column family
+     * @param listing lists the current files of the part's column family
      */
-    long compactNext(FamilyFiles files, long spareBytes, boolean isIdle) {
+    long compactNext(Supplier<FamilyFiles> listing, LongSupplier spareBytes, boolean isIdle) {
         Part part = parts.remove();
         doneBytes += part.bytes();
+        FamilyFiles files = listing.get();
         List<Sst> inputs = files.inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family()));
         // RocksDB moves a file that overlaps no other into the last level with its tombstones.
         boolean rewritesLastLevel = collectsBlobs
@@ -91,22 +112,22 @@ final class CompactionPass {
         if (!rewritesLastLevel && inputs.stream().allMatch(files::isInLastLevel)) {
             return 0;
         }
-        long bytes = inputs.stream().mapToLong(Sst::bytes).sum();
-        if (spareBytes < marginBytes || !fits(inputs, spareBytes)) {
-            result = result == Result.OK ? Result.NO_SPACE : result;
+        if (!admit(inputs, spareBytes.getAsLong())) {
             return 0;
         }
-        if (!writer.areIntact(inputs.stream().map(Sst::name).toList(), isCancelled)) {
-            result = Result.ERR;
-            return bytes;
+        // A flush during the verification can add inputs. Under writes, waiting for a stable list might never end.
+        inputs = listing.get().inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family()));
+        if (!admit(inputs, spareBytes.getAsLong())) {
+            return 0;
         }
+        long bytes = inputs.stream().mapToLong(Sst::bytes).sum();
         Runnable compaction = () -> {
             if (!writer.compact(part.family(), part.from(), part.to(), rewritesLastLevel, isIdle, isCancelled)) {
                 result = Result.ERR;
             }
         };
         if (collectsBlobs) {
-            writer.collectingBlobs(spareBytes - bytes, compaction);
+            writer.collectingBlobs(spareBytes.getAsLong() - bytes, compaction);
             return bytes + (long) ((double) files.blobBytes() * bytes / Math.max(1, files.sum(Sst::bytes)));
         }
         long before = writer.compactedBytes();

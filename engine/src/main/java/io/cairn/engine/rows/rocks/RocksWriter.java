@@ -19,6 +19,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.CompactRangeOptions;
@@ -270,7 +271,7 @@ public final class RocksWriter implements AutoCloseable {
             try (CompactionOptions how = new CompactionOptions().setMaxSubcompactions(1)) {
                 how.setCompression(
                         usesZstd ? CompressionType.ZSTD_COMPRESSION : CompressionType.DISABLE_COMPRESSION_OPTION);
-                if (areIntact(names, () -> false)) {
+                if (names.stream().allMatch(name -> !compactionsCanceled && isIntact(name))) {
                     db.compactFiles(how, database.handle(family), names, level, 0, null);
                 }
             } catch (RocksDBException e) {
@@ -282,15 +283,13 @@ public final class RocksWriter implements AutoCloseable {
         });
     }
 
-    /**
-     * Verifies files, and returns false if one is corrupt or the work is cancelled. A compaction that finds corruption stops
-     * all writes, which an optional one must not risk.
-     */
-    public boolean areIntact(List<String> names, BooleanSupplier isCancelled) {
-        return names.stream().allMatch(name -> !compactionsCanceled && !isCancelled.getAsBoolean() && isIntact(name));
+    /** Creates a verifier for one series of compactions. */
+    public InputVerifier newVerifier() {
+        return new InputVerifier(database, this, directory, LockSupport::parkNanos);
     }
 
-    private boolean isIntact(String name) {
+    /** Verifies a file. A compaction that finds corruption stops all writes, which an optional one must not risk. */
+    boolean isIntact(String name) {
         if (database.corruption().files().containsKey(name)) {
             return false;
         }

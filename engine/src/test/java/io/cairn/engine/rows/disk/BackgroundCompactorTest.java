@@ -21,6 +21,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -339,6 +340,14 @@ final class BackgroundCompactorTest {
         open();
         flush(IntStream.range(0, 3_000_000 / rowBytes), rowBytes);
         flush(IntStream.of(5), DELETED);
+        String name = corruptTheLargeFile();
+        assertEquals(Result.ERR, compactManually());
+        assertEquals(Set.of(name), store.corruption().files().keySet());
+        flush(IntStream.of(1000), 10);
+        assertNull(store.failure());
+    }
+
+    private String corruptTheLargeFile() throws IOException {
         Path rows = directory.resolve("rows");
         String name = store.files().stream()
                 .filter(file -> rows.resolve(file).toFile().length() > MB)
@@ -348,6 +357,23 @@ final class BackgroundCompactorTest {
             out.seek(MB);
             out.write(new byte[16]);
         }
+        return name;
+    }
+
+    @Test
+    void verifiesTheInputsThatAFlushAddsAfterTheListing() throws IOException, RocksDBException {
+        open();
+        writeFiles(3, 5);
+        flush(IntStream.range(300, 600), ROW_BYTES);
+        String name = corruptTheLargeFile();
+        store.db().compactRange(); // SYSTEM, so that the first range with work is one of ROWS
+        AtomicInteger calls = new AtomicInteger();
+        usedBytes = () -> {
+            if (calls.incrementAndGet() == 2) { // the first call begins the pass, and the second admits a range
+                flush(IntStream.of(10, 599), DELETED);
+            }
+            return 0;
+        };
         assertEquals(Result.ERR, compactManually());
         assertEquals(Set.of(name), store.corruption().files().keySet());
         flush(IntStream.of(1000), 10);
