@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.Family;
 import java.util.EnumMap;
 import java.util.Map;
@@ -48,7 +49,7 @@ final class BlobCollection {
         double share = before > 0 ? RocksTuning.BLOB_GARBAGE_MAX : START_SHARE;
         long bytes = database.property(family, "rocksdb.live-blob-file-size");
         long garbage = database.blobGarbageBytes(family);
-        boolean isDue = bytes > 0 && (forced > 0 || garbage >= share * bytes);
+        boolean isDue = bytes > 0 && (forced > 0 || (garbage >= share * bytes && !mayHaveCorruptBlobs()));
         double cutoff = isDue ? cutoff(bytes - garbage, usableBytes) : 0;
         if (cutoff == before) {
             return;
@@ -59,6 +60,12 @@ final class BlobCollection {
                         database.handle(family),
                         FractionalOptions.change("blob_garbage_collection_age_cutoff", cutoff)));
         cutoffs.put(family, cutoff);
+    }
+
+    /** A compaction that relocates a corrupt blob stops all writes. */
+    private boolean mayHaveCorruptBlobs() {
+        return database.corruption().files().keySet().stream()
+                .anyMatch(name -> name.endsWith(".blob") || name.equals(Corruption.UNKNOWN_FILE));
     }
 
     /**

@@ -380,6 +380,19 @@ final class BackgroundCompactorTest {
         assertNull(store.failure());
     }
 
+    @Test
+    void relocatesNoBlobsWhileABlobFileIsKnownToBeCorrupt() throws IOException {
+        open();
+        flush(IntStream.range(0, 10), 300_000);
+        corruptTheLargeFile();
+        flush(IntStream.range(5, 10), DELETED);
+        assertEquals(Result.ERR, compactManually());
+        flush(IntStream.of(0), DELETED);
+        assertEquals(Result.ERR, compactManually());
+        flush(IntStream.of(1000), 10);
+        assertNull(store.failure());
+    }
+
     /** At this rate the range would take more than a minute. */
     private FutureTask<?> startSlowCompaction() throws Exception {
         open();
