@@ -56,7 +56,7 @@ final class BackgroundCompactor {
     /** Each pass flushes and compacts level 0, so under writes the garbage of this period is collected together. */
     private static final long BUSY_PASS_MILLIS = 30_000;
 
-    /** A manual compaction rewrites the blob files only if more than this share of them is garbage. */
+    /** A manual compaction rewrites the blob files only if their garbage exceeds this share of the column family. */
     private static final double MANUAL_BLOB_SHARE = 0.01;
 
     /** The size of one key range, in memtables. */
@@ -287,7 +287,7 @@ final class BackgroundCompactor {
         FamilyState elements = families.get(Family.ROWS.ordinal());
         if (current.next() == null
                 && manual.isInProgress(request)
-                && blobGarbageBytes > MANUAL_BLOB_SHARE * elements.files.blobBytes()) {
+                && blobGarbageBytes > MANUAL_BLOB_SHARE * database.fileBytes(Family.ROWS)) {
             current.collectBlobs(database.blobFiles(), ranges(elements).all());
         }
         if (current.next() == null) {

@@ -393,6 +393,16 @@ final class BackgroundCompactorTest {
         assertNull(store.failure());
     }
 
+    @Test
+    void oneDeadBlobDoesNotMakeAManualCompactionRewriteAllFiles() {
+        open("rows", MB / 2, 0, "disable_auto_compactions=true;min_blob_size=20000");
+        writeFiles(9, 0);
+        flush(IntStream.range(1000, 1010), 30_000);
+        flush(IntStream.of(1005), DELETED);
+        assertEquals(Result.OK, compactManually());
+        assertTrue(stat("compaction_written_bytes") < 4e6);
+    }
+
     /** At this rate the range would take more than a minute. */
     private FutureTask<?> startSlowCompaction() throws Exception {
         open();
