@@ -7,6 +7,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.disk.CompactionPlan.Activity;
 import io.cairn.engine.rows.disk.CompactionPlan.Part;
+import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import io.cairn.engine.rows.rocks.GarbageSampler;
@@ -53,9 +54,6 @@ final class BackgroundCompactor {
     /** The time without writes after which a column family is {@link Activity#UNCHANGED}. */
     private static final long UNCHANGED_MILLIS = 120_000;
 
-    /** Each pass flushes and compacts level 0, so under writes the garbage of this period is collected together. */
-    private static final long BUSY_PASS_MILLIS = 30_000;
-
     /** A manual compaction rewrites the blob files only if their garbage exceeds this share of the column family. */
     private static final double MANUAL_BLOB_SHARE = 0.01;
 
@@ -76,12 +74,14 @@ final class BackgroundCompactor {
 
     private final RocksDatabase database;
     private final RocksWriter writer;
+    private final CompactionPacer pacer;
     private final WriteBuffer buffer;
     private final List<FamilyState> families =
             Stream.of(Family.values()).map(FamilyState::new).toList();
     private final GarbageEstimates estimates;
     private final ManualCompaction manual;
     private @Nullable CompactionPass pass;
+    private @Nullable PassSchedule passSchedule; // null if the pass is manual
     private long request; // the last manual compaction that has got a pass
     private volatile long blobGarbageBytes;
     private final long partBytes;
@@ -97,11 +97,17 @@ final class BackgroundCompactor {
     private Map<String, Long> plannedSinceMillis = Map.of(); // by the name of the first file of a rewrite
 
     BackgroundCompactor(
-            RocksDatabase database, RocksWriter writer, WriteBuffer buffer, Path directory, RocksOptions options) {
+            RocksDatabase database,
+            RocksWriter writer,
+            CompactionPacer pacer,
+            WriteBuffer buffer,
+            Path directory,
+            RocksOptions options) {
         this.partBytes = PART_MEMTABLES * options.writeBufferBytes();
         this.recompresses = options.compression() == RocksOptions.Compression.AUTO;
         this.database = database;
         this.writer = writer;
+        this.pacer = pacer;
         this.buffer = buffer;
         this.estimates = new GarbageEstimates(new GarbageSampler(database, buffer, directory), families);
         this.manual = new ManualCompaction(writer::checkCancellations);
@@ -173,7 +179,7 @@ final class BackgroundCompactor {
             state.changes = changes;
             list(state, nowMillis);
             writer.fitFileSize(state.family, state.files.sum(Sst::bytes));
-            state.isSettled = !database.isCompactionDue(state.family);
+            state.schedule.listed(nowMillis, database.isCompactionDue(state.family));
         }
         nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * sum(file -> 1);
         if (!isFirst) { // the first seconds after a start belong to clients
@@ -219,6 +225,7 @@ final class BackgroundCompactor {
     }
 
     private void beginManual(long number, long nowMillis, LongSupplier spareBytes) {
+        passSchedule = null;
         request = number;
         buffer.flush();
         families.forEach(state -> list(state, nowMillis));
@@ -232,7 +239,7 @@ final class BackgroundCompactor {
     /** Begins a pass over a column family if it needs one. */
     private void begin(FamilyState state, long nowMillis, LongSupplier spareBytes) {
         boolean isIdle = isIdle();
-        if (isCorrupt(state) || (!isIdle && (!state.isSettled || nowMillis < state.nextPassMillis))) {
+        if (isCorrupt(state) || !state.schedule.allows(nowMillis, isIdle, pacer.throttlesWriters())) {
             return;
         }
         boolean isUnchanged =
@@ -242,7 +249,8 @@ final class BackgroundCompactor {
         boolean isComplete = isIdle && isTopHeavy(state);
         List<Part> parts = isComplete ? ranges(state).all() : worthwhile;
         long margin = marginBytes(state.files.sum(Sst::bytes));
-        if (parts.isEmpty() || spareBytes.getAsLong() < margin) {
+        long bytes = parts.stream().mapToLong(Part::bytes).sum();
+        if (parts.isEmpty() || state.schedule.defers(nowMillis, bytes) || spareBytes.getAsLong() < margin) {
             return;
         }
         if (parts.stream()
@@ -251,7 +259,8 @@ final class BackgroundCompactor {
                         state.files.inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family())),
                         spareBytes.getAsLong()))) {
             buffer.flush();
-            state.nextPassMillis = nowMillis + BUSY_PASS_MILLIS;
+            state.schedule.begun(nowMillis);
+            passSchedule = state.schedule;
             pass = new CompactionPass(writer, parts, margin, () -> isComplete && !isIdle());
         }
     }
@@ -264,7 +273,7 @@ final class BackgroundCompactor {
     private static boolean isTopHeavy(FamilyState state) {
         FamilyFiles files = state.files;
         double share = Math.max(files.upperShare(Sst::bytes), files.upperShare(Sst::rows));
-        return state.isSettled
+        return state.schedule.isSettled()
                 && files.version() != state.compactedVersion
                 && share >= UPPER_SHARE
                 && share * (files.sum(Sst::bytes) + files.blobBytes()) >= UPPER_BYTES_MIN;
@@ -292,6 +301,9 @@ final class BackgroundCompactor {
         }
         if (current.next() == null) {
             manual.end(request, writer.isClosing() ? Result.CANCELLED : current.result());
+            if (passSchedule != null) {
+                passSchedule.ended(nowMillis, current.result(), current.overheadBytes());
+            }
             pass = null;
             plan(nowMillis); // the pass has replaced files
         }
@@ -311,8 +323,9 @@ final class BackgroundCompactor {
             String name = rewrite.files().get(0).name();
             long sinceMillis = plannedSinceMillis.getOrDefault(name, nowMillis);
             since.put(name, sinceMillis);
+            FamilyState state = families.get(rewrite.family().ordinal());
             if (rewrite.reason() != Rewrite.Reason.RECOMPRESSION
-                    || (isIdle() && families.get(rewrite.family().ordinal()).isSettled)
+                    || (isIdle() && state.schedule.isSettled())
                     || nowMillis - sinceMillis >= SETTLED_MILLIS) {
                 rewrites.add(rewrite);
             }

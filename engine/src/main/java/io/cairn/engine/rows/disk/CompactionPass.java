@@ -31,6 +31,7 @@ final class CompactionPass {
     private final long marginBytes;
     private final long totalBytes;
     private long doneBytes;
+    private long readBytes;
     private boolean collectsBlobs;
     private Result result = Result.OK;
 
@@ -62,6 +63,11 @@ final class CompactionPass {
 
     int percent() {
         return (int) Math.min(99, 100 * doneBytes / Math.max(1, totalBytes));
+    }
+
+    /** The bytes that the compactions have read beyond the size of the parts. */
+    long overheadBytes() {
+        return Math.max(0, readBytes - doneBytes);
     }
 
     Result result() {
@@ -133,6 +139,8 @@ final class CompactionPass {
         long before = writer.compactedBytes();
         compaction.run();
         writer.adjustBlobCollection();
-        return Math.min(bytes, writer.compactedBytes() - before); // the counter includes automatic compactions
+        long read = Math.min(bytes, writer.compactedBytes() - before); // the counter includes automatic compactions
+        readBytes += read;
+        return read;
     }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A compaction rewrites whole files, so the keys are divided into one range per file of the last level. The size of any
  * other file, and the garbage of each file, are spread evenly over the ranges that they span. A range is worth compacting
- * when its garbage reaches a share of its size, which bounds the bytes that are written per freed byte.
+ * when its garbage reaches a share of its size. The {@link PassSchedule} accounts for the work outside the ranges.
  *
  * <p><i>Immutable.</i>
  */

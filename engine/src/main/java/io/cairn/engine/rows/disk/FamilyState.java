@@ -10,6 +10,7 @@ import io.cairn.engine.rows.rocks.FamilyFiles;
  */
 final class FamilyState {
     final Family family;
+    final PassSchedule schedule = new PassSchedule();
     volatile FamilyFiles files = FamilyFiles.UNKNOWN;
 
     /** The write buffer's count of changes, and when it was last seen to grow. */
@@ -17,14 +18,8 @@ final class FamilyState {
 
     long changedMillis;
 
-    /** Whether no automatic compaction was due or in progress at the last listing. */
-    boolean isSettled;
-
     /** The version of the files that the last compaction of all keys at once has left. */
     long compactedVersion = -1;
-
-    /** While the store is not idle, no compaction for garbage begins before this time. */
-    long nextPassMillis = Long.MIN_VALUE;
 
     FamilyState(Family family) {
         this.family = family;

@@ -140,7 +140,7 @@ public final class RocksRowStore implements DiskStore {
                 cacheUpdates,
                 new ScoreBlockLoader(database, compression, readPool));
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
-        this.compactor = new BackgroundCompactor(database, writer, buffer, directory, options);
+        this.compactor = new BackgroundCompactor(database, writer, pacer, buffer, directory, options);
         this.tables = new TableSizes(directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);

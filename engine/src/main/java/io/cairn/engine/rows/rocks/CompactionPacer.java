@@ -109,6 +109,11 @@ public final class CompactionPacer {
         return debt;
     }
 
+    /** Whether the debt at the last update limits the rate of writers. */
+    public boolean throttlesWriters() {
+        return debt > THROTTLED_DEBT;
+    }
+
     /**
      * Measures the debt and sets the rate of compactions. Call it after each flush, and at least once per second.
      *

@@ -287,6 +287,42 @@ final class BackgroundCompactorTest {
         assertTrue(used > MB && spareBytes - used > 5e6, used + " bytes");
     }
 
+    @Test
+    void defersASmallPassIfScatteredWritesMadeTheLastOneRewriteAllFiles() {
+        open("rows", MB / 2, 0, "disable_auto_compactions=true;target_file_size_base=3000000");
+        for (int first = 0; first < 2400; first += 300) {
+            flush(IntStream.range(first, first + 300), ROW_BYTES);
+        }
+        write(Family.ROWS, IntStream.of(0, 2399), ROW_BYTES);
+        write(Family.ROWS, IntStream.range(900, 1100), DELETED);
+        busy(30);
+        long written = stat("compaction_written_bytes");
+        assertEquals(22e6, (double) written, 0.3e6);
+        write(Family.ROWS, IntStream.of(0, 2399), ROW_BYTES);
+        write(Family.ROWS, IntStream.range(1500, 1800), DELETED);
+        busy(120);
+        assertEquals(written, stat("compaction_written_bytes"));
+        busy(80);
+        assertEquals(19e6, (double) store.fileBytes(), 0.3e6);
+    }
+
+    @Test
+    void backsOffWhileARangeDoesNotFit() {
+        open();
+        flush(IntStream.range(0, 600), ROW_BYTES);
+        flush(IntStream.range(0, 600), ROW_BYTES);
+        flush(IntStream.range(600, 700), ROW_BYTES);
+        spareBytes = 10 * MB;
+        for (int second = 0; second < 100; second++) {
+            write(Family.ROWS, IntStream.of(650), ROW_BYTES);
+            idle(1);
+        }
+        assertEquals(4e6, (double) stat("compaction_written_bytes"), 0.3e6, "four passes rewrite the small file");
+        spareBytes = Long.MAX_VALUE;
+        idle(100);
+        assertEquals(7e6, (double) store.fileBytes(), 0.3e6);
+    }
+
     // ---- manual compactions
 
     @Test
