@@ -251,6 +251,29 @@ class BackgroundWritesTest {
         assertTrue(property("live-sst-files-size") < 1_700_000);
     }
 
+    @Test
+    void stopsCompactingOverwritesBetweenRangesWhenWritesResume() throws RocksDBException {
+        memtableBytes = MB / 4;
+        open(0, "disable_auto_compactions=true");
+        for (int i = 0; i < 1200; i += 100) {
+            put(i % 600, i % 600 + 100, 10_000);
+            store.flush();
+        }
+        spareBytes = () -> { // is asked before each range
+            if (compactedBytes() > 0) {
+                put(1000, 1001, MB / 2);
+            }
+            return Long.MAX_VALUE;
+        };
+        idle(6);
+        long sstBytes = property("live-sst-files-size");
+        assertTrue(sstBytes > 9_000_000 && sstBytes < 11_500_000, sstBytes + " bytes");
+
+        spareBytes = () -> Long.MAX_VALUE;
+        idle(10);
+        assertTrue(property("live-sst-files-size") < 6_200_000);
+    }
+
     // ---- blob files
 
     @Test

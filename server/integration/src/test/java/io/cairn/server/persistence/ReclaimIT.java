@@ -72,6 +72,12 @@ final class ReclaimIT {
             long fullBytes = Math.max(flushedBytes(primary), flushedBytes(replica));
             double maxBytes = fullBytes - 0.9 * 0.9 * (fullBytes - otherFileBytes);
 
+            // The files are first sampled without the garbage. With no spare space, they stay as they were measured.
+            for (int i = 0; i < 3; i++) {
+                clock.advance(5000);
+                nodes.forEach(node -> store(node).reclaimDeleted(clock.monotonicMillis(), () -> 0));
+            }
+
             String shrink = shrinkage.shrink().replace("KEPT", "" + count / 10).replace("REMOVED", "" + count / 10 * 9);
             IntStream removed = IntStream.range(0, count).filter(i -> i % 10 > 0);
             run(client, shrink, shrinkage.namesElements() ? removed : IntStream.of(0), shrinkage.elementBytes());
