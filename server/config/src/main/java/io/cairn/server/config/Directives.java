@@ -645,8 +645,8 @@ public final class Directives {
             .range(0, 4096)
             .shared()
             .doc(
-                    "Maximum size of a hash, a sorted set or a set of long members that is stored as one value. With a lower"
-                            + " limit, updates write fewer bytes and whole reads are slower. OBJECT ENCODING does not change.");
+                    "Maximum size of a hash, set or sorted set that is stored as one value, up to 4096 bytes. Sets of short"
+                            + " members are exempt. With a lower limit, updates write fewer bytes and whole reads are slower. OBJECT ENCODING does not change.");
     public static final Directive STREAM_NODE_ENTRIES = ENCODINGS
             .directive(Kind.INTEGER, "stream-node-max-entries", "100")
             .shared()
