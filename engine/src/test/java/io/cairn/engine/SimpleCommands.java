@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.types.string.Strings;
 import java.util.Arrays;
@@ -42,6 +43,11 @@ public final class SimpleCommands implements CommandExecutor {
     @Override
     public byte[] simpleKey(byte[][] args) {
         return name(args).equals("SET") ? args[1] : null;
+    }
+
+    @Override
+    public boolean readsValues(byte[][] args) {
+        return !Hint.isPlainSet(args);
     }
 
     @Override
