@@ -46,7 +46,8 @@ public final class ApplicationsCommand extends Benchmark {
             names = "--kinds",
             split = ",",
             defaultValue = "strings,sessions,hashes,large-hashes,lists,sets,sorted-sets,streams,json",
-            description = "The datasets. There are also counters (INCR) and renewed-sessions (EXPIRE).")
+            description = "The datasets. There are also counters (INCR), renewed-sessions (EXPIRE) and"
+                    + " capped-streams (XADD that trims).")
     private List<DataKind> kinds = List.of();
 
     @Option(
@@ -70,8 +71,8 @@ public final class ApplicationsCommand extends Benchmark {
 
     @Option(
             names = "--keys",
-            description =
-                    "Keys of 1 KB per dataset; large-hashes has a tenth as many, and counters 16 times as" + " many.")
+            description = "Keys of 1 KB per dataset; large-hashes has a tenth as many, capped-streams a quarter, and"
+                    + " counters 16 times as many.")
     private int keys = 1_100_000;
 
     @Option(names = "--disk", split = ",", defaultValue = "local", description = "The disks: " + SlowDisk.FORMS)

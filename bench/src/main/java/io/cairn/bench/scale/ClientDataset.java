@@ -33,9 +33,11 @@ record ClientDataset(DataKind kind, Names keys) {
         Product writer = product.isCairn() ? product.with("--wal-retention-bytes", "16mb") : product;
         Path loading = testbed.newDirectory();
         try (Node node = testbed.startIn(writer, loading, megabytes, SlowDisk.LOCAL)) {
-            int[] order = shuffled(Math.toIntExact(keys.count()));
+            int[] order = shuffled(Math.toIntExact(keys.count() * kind.creations()));
             Measurement load = node.complete(
-                    WRITERS, order.length, (sequence, random) -> kind.create(keys.at(order[(int) sequence]), random));
+                    WRITERS,
+                    order.length,
+                    (sequence, random) -> kind.create(keys.at(order[(int) sequence] % keys.count()), random));
             testbed.print(product, "initial load", "%.1f s, %s", load.outcome().seconds(), load);
             Datasets.finish(product, node.server());
         }

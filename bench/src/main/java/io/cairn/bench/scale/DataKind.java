@@ -31,7 +31,9 @@ enum DataKind {
     /** Integers, which INCR updates. */
     COUNTERS,
     /** Sessions, which EXPIRE updates. */
-    RENEWED_SESSIONS;
+    RENEWED_SESSIONS,
+    /** Streams at their MAXLEN, so that each XADD also trims. Their entries were written at different times. */
+    CAPPED_STREAMS;
 
     static final int ELEMENT_BYTES = 100;
 
@@ -44,6 +46,7 @@ enum DataKind {
     /** A counter takes about 64 bytes with its key and its metadata. */
     private static final int COUNTERS_PER_KILOBYTE = 16;
 
+    private static final int CAPPED_ENTRIES = 4;
     private static final int MAX_NUMBER = 1_000_000;
     private static final byte[] ZERO = ascii("0");
     private static final byte[] ONE = ascii("1");
@@ -63,7 +66,12 @@ enum DataKind {
 
     /** Returns the approximate size of a value other than a counter. */
     int kilobytes() {
-        return this == LARGE_HASHES ? 10 : 1;
+        return this == LARGE_HASHES ? 10 : creations();
+    }
+
+    /** Returns how often a dataset runs {@link #create} on each key. */
+    int creations() {
+        return this == CAPPED_STREAMS ? CAPPED_ENTRIES : 1;
     }
 
     /** Returns the number of keys in a dataset of about the given size. */
@@ -75,7 +83,7 @@ enum DataKind {
         return kilobytes() * ELEMENTS;
     }
 
-    /** Returns the command that creates a key with its whole value. */
+    /** Returns the command that creates a key with its whole value, or adds an entry to a stream. */
     byte[][] create(byte[] key, SplittableRandom random) {
         return switch (this) {
             case STRINGS -> command("SET", key, Value.LONG.next(random));
@@ -85,8 +93,8 @@ enum DataKind {
             case LISTS -> members("RPUSH", key);
             case SETS -> members("SADD", key);
             case SORTED_SETS -> sortedSet(key, ELEMENTS, random);
-            case STREAMS ->
-                command("XADD", key, ascii("MAXLEN"), number(2), ascii("*"), field(0), Value.LONG.next(random));
+            case STREAMS -> addEntry(key, 2, random);
+            case CAPPED_STREAMS -> addEntry(key, CAPPED_ENTRIES, random);
             case JSON -> command("JSON.SET", key, ROOT, Documents.any(random));
         };
     }
@@ -99,7 +107,7 @@ enum DataKind {
             case LISTS -> command("LRANGE", key, ZERO, LAST);
             case SETS -> command("SMEMBERS", key);
             case SORTED_SETS -> command("ZRANGE", key, ZERO, LAST, ascii("WITHSCORES"));
-            case STREAMS -> command("XREVRANGE", key, ascii("+"), ascii("-"), ascii("COUNT"), ONE);
+            case STREAMS, CAPPED_STREAMS -> command("XREVRANGE", key, ascii("+"), ascii("-"), ascii("COUNT"), ONE);
             case JSON -> command("JSON.GET", key, ROOT);
         };
     }
@@ -107,7 +115,7 @@ enum DataKind {
     /** Returns a write to an existing key, which never deletes the key. */
     byte[][] update(byte[] key, SplittableRandom random) {
         return switch (this) {
-            case STRINGS, SESSIONS, STREAMS -> create(key, random);
+            case STRINGS, SESSIONS, STREAMS, CAPPED_STREAMS -> create(key, random);
             case COUNTERS -> command("INCR", key);
             case RENEWED_SESSIONS -> command("EXPIRE", key, ttl(random));
             case HASHES, LARGE_HASHES -> command("HSET", key, field(random.nextInt(elements())), element(random));
@@ -137,6 +145,10 @@ enum DataKind {
                         new Operation("GET path", (key, random) -> command("JSON.GET", key, PATH)),
                         new Operation("SET path", this::update),
                         new Operation("SET root", this::create));
+            case STREAMS, CAPPED_STREAMS ->
+                List.of(
+                        new Operation("update", this::update),
+                        new Operation("XRANGE", (key, random) -> command("XRANGE", key, ascii("-"), ascii("+"))));
             default -> List.of(new Operation("update", this::update));
         };
     }
@@ -164,6 +176,10 @@ enum DataKind {
 
     static byte[][] incrementScore(byte[] key, int members, SplittableRandom random) {
         return command("ZINCRBY", key, ONE, member(key, random.nextInt(members)));
+    }
+
+    private static byte[][] addEntry(byte[] key, int maxLength, SplittableRandom random) {
+        return command("XADD", key, ascii("MAXLEN"), number(maxLength), ascii("*"), field(0), Value.LONG.next(random));
     }
 
     private static byte[][] members(String name, byte[] key) {

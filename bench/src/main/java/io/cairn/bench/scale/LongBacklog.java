@@ -17,7 +17,13 @@ import java.util.Map;
  * @param seconds the time from the start of the process until the whole backlog is applied
  * @param cpuMicros the replica's CPU time per update
  */
-record LongBacklog(double perSecond, double primaryPerSecond, double cpuMicros, double seconds, boolean isEstimate)
+record LongBacklog(
+        double perSecond,
+        double primaryPerSecond,
+        double cpuMicros,
+        double primaryCpuMicros,
+        double seconds,
+        boolean isEstimate)
         implements Rate {
 
     /** Kills a replica that is in sync, and restarts it after a number of updates. */
@@ -40,6 +46,7 @@ record LongBacklog(double perSecond, double primaryPerSecond, double cpuMicros, 
                 applied / (last.seconds() - first.seconds()),
                 written.perSecond(),
                 last.usage().since(first.usage()).cpuNanos() / 1e3 / applied,
+                written.usage().cpuNanos() / 1e3 / (count - count / 3),
                 last.seconds(),
                 !replay.isDone());
     }
@@ -58,11 +65,12 @@ record LongBacklog(double perSecond, double primaryPerSecond, double cpuMicros, 
     @Override
     public String toString() {
         return text(
-                "%,.0f writes/s, %.2f of the primary's %,.0f/s; %.1f µs CPU per write; %s after %.1f s",
+                "%,.0f writes/s, %.2f of the primary's %,.0f/s; %.1f µs CPU per write, %.1f on the primary; %s after %.1f s",
                 perSecond,
                 perSecond / primaryPerSecond,
                 primaryPerSecond,
                 cpuMicros,
+                primaryCpuMicros,
                 isEstimate ? "ABANDONED" : "in sync",
                 seconds);
     }
