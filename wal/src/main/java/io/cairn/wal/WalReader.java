@@ -38,6 +38,11 @@ public final class WalReader implements Closeable {
         return position;
     }
 
+    /** Opens an independent reader with the same limit at another position. */
+    public WalReader fork(long from) throws IOException {
+        return new WalReader(wal, from, limit);
+    }
+
     /** The number of bytes that can be read now. */
     public long available() {
         return Math.max(0, limit.getAsLong() - position);

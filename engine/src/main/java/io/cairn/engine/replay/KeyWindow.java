@@ -4,13 +4,14 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.WantedKey;
 import io.cairn.platform.Switch;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
@@ -20,6 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Loads the keys of thousands of upcoming commands in the order of their rows, before the first of them executes.
+ * It reads the commands with a {@linkplain WalCommands#fork second reader}, and keeps only their keys.
  *
  * <p>A window is loaded if the backlog is long and the replay has been waiting for the disk, and for as long as windows
  * find cold keys. The replay waits meanwhile, so its writes never keep a row out of the cache. The rows of elements depend on
@@ -37,6 +39,15 @@ final class KeyWindow {
     private static final int MIN_BACKLOG_BYTES = 128 << 10;
     private static final int MAX_COMMAND_BYTES = 512 << 10;
     private static final int SLICE_KEYS = 64;
+
+    /** The WAL of a window is read twice, and should still be in the page cache the second time. */
+    private static final long MAX_WAL_BYTES = 32 << 20;
+
+    /** The heap for keys that needs no reservation. */
+    private static final long MIN_HEAP_BYTES = 256 << 10;
+
+    /** The search for cold keys ends early if fewer than one in this many commands has one. */
+    private static final int MAX_COMMANDS_PER_KEY = 64;
 
     /** What a key takes apart from its bytes, both here and in the row cache. */
     private static final int KEY_BYTES = 48;
@@ -90,9 +101,15 @@ final class KeyWindow {
      * @param hasHints whether replay hints replace the reads of plain SETs
      */
     void load(int db, boolean hasHints) throws IOException {
-        commands.readAhead();
-        Keyspace keyspace = context.keyspace();
-        List<WantedKey> keys = coldKeys(keyspace, new StreamState(db), hasHints);
+        try (HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.REPLAY_WINDOW);
+                WalCommands ahead = commands.fork()) {
+            long maxHeapBytes = heap.tryResize(heap.limitBytes() / 2) ? heap.limitBytes() / 2 : MIN_HEAP_BYTES;
+            Keyspace keyspace = context.keyspace();
+            load(keyspace, coldKeys(keyspace, ahead, new StreamState(db), hasHints, maxHeapBytes));
+        }
+    }
+
+    private void load(Keyspace keyspace, List<WantedKey> keys) {
         wasCold = keys.size() >= MIN_KEYS;
         if (!wasCold) {
             return;
@@ -117,31 +134,32 @@ final class KeyWindow {
         }
     }
 
-    /** Decodes the buffered commands without consuming them, and sets the end of the window. */
-    private List<WantedKey> coldKeys(Keyspace keyspace, StreamState stream, boolean hasHints) {
-        ByteBuffer bytes = commands.upcoming().duplicate();
+    /** Collects the keys of the next window, and sets its end. */
+    private List<WantedKey> coldKeys(
+            Keyspace keyspace, WalCommands ahead, StreamState stream, boolean hasHints, long maxHeapBytes) {
+        long start = ahead.position();
         long endOfRows = oldRows == null ? 0 : oldRows.end();
-        long bufferEnd = commands.position() + bytes.remaining();
-        RequestDecoder decoder = RequestDecoder.ofStream();
-        decoder.failAbove(MAX_COMMAND_BYTES);
         List<WantedKey> keys = new ArrayList<>();
         heapBytes = 0;
         try {
-            for (byte[][] args;
-                    keys.size() < maxKeys && heapBytes < bytes.capacity() && (args = decoder.next(bytes)) != null; ) {
-                if (stream.advance(args) == ControlCommand.OTHER && !(hasHints && Hint.isPlainSet(args))) {
-                    add(keyspace, stream.db(), args, bufferEnd - bytes.remaining(), keys);
+            for (int count = 0; count < MIN_KEYS + MAX_COMMANDS_PER_KEY * keys.size(); count++) {
+                boolean isFull = keys.size() >= maxKeys
+                        || heapBytes >= maxHeapBytes
+                        || ahead.position() - start >= MAX_WAL_BYTES;
+                // The old rows of the later commands are probably on their way.
+                boolean awaitsRows = keys.size() >= MIN_KEYS && endOfRows > start && endOfRows <= ahead.position();
+                byte[][] args = isFull || awaitsRows ? null : ahead.next(MAX_COMMAND_BYTES);
+                if (args == null) {
+                    break;
                 }
-                if (keys.size() >= MIN_KEYS
-                        && endOfRows > commands.position()
-                        && endOfRows <= bufferEnd - bytes.remaining()) {
-                    break; // the old rows of the later commands are probably on their way
+                if (stream.advance(args) == ControlCommand.OTHER && !(hasHints && Hint.isPlainSet(args))) {
+                    add(keyspace, stream.db(), args, ahead.position(), keys);
                 }
             }
-        } catch (RuntimeException e) {
-            LOG.trace("the window ends at a long or invalid command; the replay reports any real error", e);
+        } catch (IOException | RuntimeException e) {
+            LOG.trace("the window ends at a long or unreadable command; the replay reports any real error", e);
         }
-        end = bufferEnd - bytes.remaining();
+        end = ahead.position();
         return keys;
     }
 

@@ -23,6 +23,56 @@ import org.jspecify.annotations.Nullable;
 public final class WalCommands implements Closeable {
     private static final int BUFFER_BYTES = 256 << 10;
 
+    private record WalInput(WalReader reader) implements CommandInput {
+        @Override
+        public long position() {
+            return reader.position();
+        }
+
+        @Override
+        public long available() {
+            return reader.available();
+        }
+
+        @Override
+        public int read(ByteBuffer into) throws IOException {
+            return reader.read(into);
+        }
+
+        @Override
+        public CommandInput fork(long position) throws IOException {
+            return new WalInput(reader.fork(position));
+        }
+
+        @Override
+        public void close() throws IOException {
+            reader.close();
+        }
+    }
+
+    private record BufferInput(ByteBuffer bytes, long end) implements CommandInput {
+        @Override
+        public long position() {
+            return end - bytes.remaining();
+        }
+
+        @Override
+        public long available() {
+            return bytes.remaining();
+        }
+
+        @Override
+        public int read(ByteBuffer into) {
+            int length = Math.min(into.remaining(), bytes.remaining());
+            into.put(bytes.slice(bytes.position(), length));
+            bytes.position(bytes.position() + length);
+            return length;
+        }
+
+        @Override
+        public void close() {}
+    }
+
     private final CommandInput reader;
     private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.REPLAY_WINDOW);
     private ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
@@ -37,27 +87,7 @@ public final class WalCommands implements Closeable {
     /** Creates a reader of the node's own WAL. */
     public static WalCommands of(WalReader reader) {
 
-        return new WalCommands(new CommandInput() {
-            @Override
-            public long position() {
-                return reader.position();
-            }
-
-            @Override
-            public long available() {
-                return reader.available();
-            }
-
-            @Override
-            public int read(ByteBuffer into) throws IOException {
-                return reader.read(into);
-            }
-
-            @Override
-            public void close() throws IOException {
-                reader.close();
-            }
-        });
+        return new WalCommands(new WalInput(reader));
     }
 
     /** Sets the receiver of the heap that a command will take once its current argument is allocated. */
@@ -81,12 +111,22 @@ public final class WalCommands implements Closeable {
     }
 
     /**
-     * Extends {@link #upcoming} as far as the heap budget allows. Until these bytes are consumed, the caller may use as much
-     * heap again as the buffer has.
+     * Returns a second reader of the commands after the last one, which must be closed before this one continues. If the
+     * input cannot be read twice, it ends where the heap budget for the buffer does, which may be within a command.
      */
-    void readAhead() throws IOException {
+    WalCommands fork() throws IOException {
+        CommandInput second = reader.fork(position());
+        if (second != null) {
+            return new WalCommands(second);
+        }
+        readAhead();
+        return new WalCommands(new BufferInput(buffer.duplicate(), reader.position()));
+    }
+
+    /** Extends {@link #upcoming} to half of the heap for a window. The other half is for its keys. */
+    private void readAhead() throws IOException {
         long wanted = Math.min(heap.limitBytes() / 2, backlogBytes());
-        if (wanted > buffer.capacity() && heap.tryResize(2 * wanted)) {
+        if (wanted > buffer.capacity() && heap.tryResize(wanted)) {
             resize((int) wanted);
         }
         buffer.compact();

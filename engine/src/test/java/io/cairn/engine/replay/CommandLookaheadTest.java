@@ -50,7 +50,7 @@ class CommandLookaheadTest {
                     CommandLookahead ahead = new CommandLookahead(reader, engine.context(), executor);
                     ahead.beforeGroup(() -> {
                         if (random.nextInt(8) == 0) {
-                            reader.readAhead();
+                            reader.fork().close();
                         }
                     });
                     for (byte[][] args; (args = ahead.next(0, MAX_HEAP_BYTES)) != null; ) {

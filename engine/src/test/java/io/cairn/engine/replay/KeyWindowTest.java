@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
@@ -19,9 +20,13 @@ import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.WantedKey;
+import io.cairn.platform.heap.HeapLimit;
+import io.cairn.wal.Wal;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -37,20 +42,11 @@ class KeyWindowTest {
             throws IOException {
         SimpleCommands executor = new SimpleCommands();
         ByteArrayOutputStream log = new ByteArrayOutputStream();
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE)) {
-            RowBatch rows = engine.keyspace().store().newBatch();
-            for (int i = 0; i < KEYS; i++) {
-                rows.putMeta(
-                        KeyHash.of(0, key(i)),
-                        0,
-                        key(i),
-                        MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, new byte[500]));
-                log.writeBytes(RequestEncoder.encode(command, "k" + i, "v".repeat(150)));
-            }
-            log.writeBytes(ByteText.bytes("*invalid\r\n"));
-            engine.keyspace().store().write(rows);
-            engine.keyspace().flush();
+        createKeys(directory);
+        for (int i = 0; i < KEYS; i++) {
+            log.writeBytes(RequestEncoder.encode(command, "k" + i, "v".repeat(150)));
         }
+        log.writeBytes(ByteText.bytes("*invalid\r\n"));
         try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE);
                 WalCommands reader = CommandLookaheadTest.reader(log.toByteArray(), 10_000)) {
             DiskStore store = engine.keyspace().diskStore();
@@ -65,6 +61,46 @@ class KeyWindowTest {
                 assertEquals(loadsValues, !store.isCold(new WantedKey(0, key(i), true)), "value " + i);
             }
             assertThrows(ProtocolException.class, reader::next);
+        }
+    }
+
+    @Test
+    void longCommandsInTheWalDoNotShrinkTheWindow(@TempDir Path directory) throws IOException {
+        int count = 2 * KeyWindow.MIN_KEYS;
+        createKeys(directory);
+        SimpleCommands executor = new SimpleCommands();
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE)) {
+            long start = engine.offset();
+            engine.follow();
+            ReplicaWalWriter writer = engine.intake(() -> true);
+            for (int i = 0; i < count; i++) {
+                writer.append(ByteBuffer.wrap(RequestEncoder.encode("APPEND", "k" + i, "v".repeat(10_000))), 0);
+            }
+            try (WalCommands reader = WalCommands.of(Wal.require(engine.wal()).reader(start))) {
+                assertTrue(reader.backlogBytes() > HeapLimit.REPLAY_WINDOW.bytes());
+                WantedKey last = new WantedKey(0, key(count - 1), true);
+                assertTrue(engine.keyspace().diskStore().isCold(last));
+                new KeyWindow(engine.context(), executor, reader, null).load(0, false);
+                assertFalse(engine.keyspace().diskStore().isCold(last));
+                assertEquals(0, reader.upcoming().remaining());
+                assertArrayEquals(key(0), reader.next()[1]);
+            }
+        }
+    }
+
+    private static void createKeys(Path directory) throws IOException {
+        try (Engine engine =
+                Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE)) {
+            RowBatch rows = engine.keyspace().store().newBatch();
+            for (int i = 0; i < KEYS; i++) {
+                rows.putMeta(
+                        KeyHash.of(0, key(i)),
+                        0,
+                        key(i),
+                        MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, new byte[500]));
+            }
+            engine.keyspace().store().write(rows);
+            engine.keyspace().flush();
         }
     }
 
