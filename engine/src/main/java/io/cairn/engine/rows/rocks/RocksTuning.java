@@ -436,6 +436,9 @@ public final class RocksTuning implements AutoCloseable {
             set(names, "enable_blob_garbage_collection", true);
             set(names, "blob_garbage_collection_age_cutoff", 0.0); // raised on demand, see BlobCollection
             set(names, "blob_garbage_collection_force_threshold", BLOB_GARBAGE_MAX);
+            if (Switch.VERSION_FILTERS.isOn()) {
+                set(names, "prefix_extractor", "capped:" + Long.BYTES); // the version, see RocksCursor
+            }
         }
         // A value row is read only if it probably exists, so a filter in the last level would rarely save a read.
         set(names, "optimize_filters_for_hits", family == Family.VALUES);

@@ -178,7 +178,7 @@ public final class RocksWriter implements AutoCloseable {
     public long countRows(Family family) {
         long[] count = {0};
         database.work("count rows", db -> {
-            try (ReadOptions once = new ReadOptions().setFillCache(false);
+            try (ReadOptions once = new ReadOptions().setFillCache(false).setTotalOrderSeek(true);
                     RocksIterator rows = db.newIterator(database.handle(family), once)) {
                 for (rows.seekToFirst(); rows.isValid(); rows.next()) {
                     if (compactionsCanceled) {
