@@ -34,7 +34,7 @@ public enum Mechanism {
 
     /** A hint replaces the read of a SET. */
     HINT,
-    /** An old row replaces the read of a value. */
+    /** An old row replaces the read of a long value or of a short string. */
     OLD_ROW,
     /** Dry runs load its rows. */
     PREFETCH,

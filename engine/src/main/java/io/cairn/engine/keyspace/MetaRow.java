@@ -90,6 +90,16 @@ public final class MetaRow {
         return changed;
     }
 
+    /** Returns whether any bytes are the valid header of a string, followed by its value. */
+    public static boolean isCompleteString(byte[] row) {
+        return row.length >= 2
+                && row[0] == (FORMAT << 4 | ValueType.STRING.code())
+                && (row[1] & 0xFF & ~HAS_EXPIRY)
+                        <= Encoding.RAW.ordinal() // no other flag, and the encoding of a string
+                && row.length >= SplitRow.headerBytes(row)
+                && ((row[1] & HAS_EXPIRY) == 0 || expireAtMillis(row) >= 0);
+    }
+
     /** Type of the value. */
     public static ValueType type(byte[] row) {
         if (row[0] >>> 4 != FORMAT) {

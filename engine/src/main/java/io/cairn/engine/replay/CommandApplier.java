@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
@@ -392,12 +393,21 @@ public final class CommandApplier {
                         committed, ControlCommand.asksForSynced(unit.get(0).args()));
             }
         } else if (!unit.isEmpty()) {
+            compareCounts(nowMillis);
             run(end, nowMillis);
             unchangedFrom = end;
         }
         applied = end;
         appliedDb = stream.db();
         units++;
+    }
+
+    private void compareCounts(long nowMillis) {
+        KeyCounts counts = oldRows == null ? null : oldRows.takeCounts(unchangedFrom, applied);
+        if (oldRows != null && counts != null) {
+            commit(nowMillis);
+            oldRows.compare(counts, applied);
+        }
     }
 
     private void run(long end, long nowMillis) {

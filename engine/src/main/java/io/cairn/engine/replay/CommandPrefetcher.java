@@ -169,7 +169,10 @@ public final class CommandPrefetcher {
         byte[] key = isData ? executor.simpleKey(args) : null;
         OldRow old = key == null || oldRows == null ? null : oldRows.expected(end, db, key);
         byte[] head = old == null ? null : old.head();
-        if (isData && (hasHint.test(end) || (key != null && prefetcher.isCached(db, key, head)))) {
+        if (isData
+                && ((old != null && old.replacesHead())
+                        || hasHint.test(end)
+                        || (key != null && prefetcher.isCached(db, key, head)))) {
             creditNanos.addAndGet(-HINTED_NANOS);
             window.add(new Started(end, null));
         } else if (isData) {

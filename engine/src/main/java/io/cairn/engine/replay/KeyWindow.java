@@ -3,6 +3,7 @@ package io.cairn.engine.replay;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.hint.Hint;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.WantedKey;
@@ -165,8 +166,11 @@ final class KeyWindow {
 
     private void add(Keyspace keyspace, int selected, byte[][] args, long commandEnd, List<WantedKey> keys) {
         byte[] only = executor.simpleKey(args);
-        boolean needsValue = executor.readsValues(args)
-                && (only == null || oldRows == null || oldRows.expected(commandEnd, selected, only) == null);
+        OldRow old = only == null || oldRows == null ? null : oldRows.expected(commandEnd, selected, only);
+        if (old != null && old.replacesHead()) {
+            return;
+        }
+        boolean needsValue = old == null && executor.readsValues(args);
         executor.keys(selected, args, (name, db) -> {
             WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
             if (keyspace.diskStore().isCold(key)) {

@@ -4,8 +4,10 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldRowBlock;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.SplitRow;
@@ -20,26 +22,37 @@ import org.jspecify.annotations.Nullable;
  * Follows a replay through the old rows, and holds those of one unit. The applier and each prefetcher have their own,
  * because the heap could not hold all the rows between them.
  *
- * <p>A row replaces the read of a value only if this node's own head is the same. Now and then the value is read anyway,
- * and it is compared whenever it is in memory. A contradiction ends the use of all hints.
+ * <ul>
+ *   <li>A long row replaces the read of a value only if this node's own head is the same, so no head of another node is
+ *       ever written.
+ *   <li>A short string needs no read at all, once the replay has passed key counts that equal this node's.
+ *   <li>Now and then a row is read anyway, and it is compared whenever it is in memory. A different row or count ends the
+ *       use of all hints.
+ * </ul>
  *
  * <p><i>Confined to the thread that executes the stream.</i>
  */
 final class OldRows {
-    /** The first row is compared with the stored value, and then one in this many. Each such read delays the replay. */
+    /** The first long row is compared with the stored value, and then one in this many. Each such read delays the replay. */
     private static final int SAMPLE_ROWS = 1024;
 
     private static final int MAX_UNIT_BYTES = LargeRows.THRESHOLD_BYTES;
+
+    /** {@link #expected} searches the rows of a unit for each of its commands. */
+    private static final int MAX_UNIT_ROWS = 2048;
 
     private final EngineContext context;
     private final Keyspace keyspace;
     private final HintLog hints;
     private final BlockLog<OldRowBlock>.Cursor blocks;
-    private final Deque<OldRow> ahead = new ArrayDeque<>();
+    private final Deque<OldRowBlock.Entry> ahead = new ArrayDeque<>();
     private final List<OldRow> current = new ArrayList<>();
     private long currentPosition = -1;
     private long currentBytes;
     private long matches;
+    private @Nullable KeyCounts counts; // that have been passed and not compared
+    private boolean hasSameCounts;
+    private boolean verifiesShortString; // the first one after each comparison of counts is a sample
 
     OldRows(EngineContext context, Keyspace keyspace, HintLog hints, long position) {
         this.context = context;
@@ -64,24 +77,28 @@ final class OldRows {
 
     /** Moves to the rows with the highest position in a range. Rows before that range may be skipped. */
     private void advance(long from, long to) {
-        for (OldRow next = peek(from); next != null && next.position() <= to; next = peek(from)) {
+        for (OldRowBlock.Entry next = peek(from); next != null && next.position() <= to; next = peek(from)) {
             ahead.remove();
             if (next.position() != currentPosition) {
                 current.clear();
                 currentPosition = next.position();
                 currentBytes = 0;
             }
-            currentBytes += (long) next.key().length + next.row().remaining();
-            if (currentBytes <= MAX_UNIT_BYTES) {
-                current.add(next);
+            if (next instanceof KeyCounts passed) {
+                counts = passed;
+            } else if (next instanceof OldRow old) {
+                currentBytes += (long) old.key().length + old.row().remaining();
+                if (currentBytes <= MAX_UNIT_BYTES && current.size() < MAX_UNIT_ROWS) {
+                    current.add(old);
+                }
             }
         }
     }
 
-    private @Nullable OldRow peek(long from) {
+    private OldRowBlock.@Nullable Entry peek(long from) {
         OldRowBlock block = ahead.isEmpty() ? blocks.peekAfter(from) : null;
         if (block != null) {
-            ahead.addAll(block.rows());
+            ahead.addAll(block.entries());
             blocks.advance();
         }
         return ahead.peek();
@@ -101,6 +118,31 @@ final class OldRows {
     }
 
     /**
+     * Returns the primary's counts if they are known for the unit that begins at {@code start}. The caller then commits and
+     * calls {@link #compare}.
+     *
+     * @param unchangedFrom the position since which no command has run
+     */
+    @Nullable
+    KeyCounts takeCounts(long unchangedFrom, long start) {
+        advance(unchangedFrom, start);
+        KeyCounts passed = counts;
+        counts = null;
+        return passed != null && passed.position() >= unchangedFrom && isEnabled() ? passed : null;
+    }
+
+    /** Compares the primary's counts with those of this node, which has committed everything up to a position. */
+    void compare(KeyCounts ofPrimary, long position) {
+        AppliedState state = keyspace.state();
+        hasSameCounts = ofPrimary.keys() == state.allKeys() && ofPrimary.expires() == state.allExpires();
+        verifiesShortString = true;
+        // The offset is read last: a promotion may have taken over the replay, and a commit advances it first.
+        if (!hasSameCounts && state.offset() == position) {
+            hints.contradicted(position);
+        }
+    }
+
+    /**
      * Gives the batch the values for the unit that begins at {@code start}, which has its locks and has not run yet.
      *
      * @param unchangedFrom the position since which no command has run
@@ -116,10 +158,17 @@ final class OldRows {
                 hasSupplied |= supply(batch, old, row);
             }
         }
-        return hasSupplied && isEnabled();
+        return hasSupplied;
     }
 
     private boolean supply(CommittableBatch batch, OldRow old, byte[] row) {
+        if (old.replacesHead()) {
+            if (hasSameCounts && !verifiesShortString && batch.assumeShortString(old.db(), old.key(), row)) {
+                hints.oldRows().countUse();
+                return true;
+            }
+            verifiesShortString = false;
+        }
         byte[] own = batch.writeHead(old.db(), old.key());
         OldRow.Verdict verdict = OldRow.compare(row, own);
         if (verdict == OldRow.Verdict.SAME && own != null && SplitRow.isHead(own)) {

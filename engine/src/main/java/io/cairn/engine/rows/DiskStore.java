@@ -31,7 +31,10 @@ public interface DiskStore extends RowStore {
     /** Loads keys into the row cache, and returns the size of their rows. This is only a hint. */
     long load(List<WantedKey> keys);
 
-    /** Returns whether the value row of the key with this hash was recently read from the files, and forgets that. It can err. */
+    /** Returns whether the value of the key with this hash, long or short, was recently read from the files. It can err. */
+    boolean wasValueRead(int hash);
+
+    /** Like {@link #wasValueRead}, but also forgets that read. */
     boolean takeValueRead(int hash);
 
     /**

@@ -9,6 +9,7 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldRowLog;
 import io.cairn.engine.recovery.SnapshotSource;
@@ -45,7 +46,10 @@ class OldRowRetentionTest {
                 long base = engine.offset();
                 commands.run(batch, 1, 0, "SET", "k", "v".repeat(1000));
                 batch.commit();
-                rows.record(base, List.of(new OldRow(0, 0, new byte[] {'k'}, ByteBuffer.allocate(8000))));
+                rows.record(
+                        base,
+                        List.of(new OldRow(0, 0, new byte[] {'k'}, ByteBuffer.allocate(8000))),
+                        () -> new KeyCounts(base, 1, 0));
             }
             engine.keyspace().flush();
             FreeSpace space = new FreeSpace(engine.context(), options, () -> (10L << 20) - rows.bytes());

@@ -17,6 +17,8 @@ public enum Switch {
     REPLAY_COMMIT_KEYS("cairn.replay.commit.keys", 256),
     /** Whether a replay uses the hints for SETs. */
     REPLAY_HINTS("cairn.replay.hints", 1),
+    /** Whether a replay takes a short string from its old row, without a read. */
+    REPLAY_SHORT_ROWS("cairn.replay.short.rows", 1),
     /** Whether the filters of element rows have their versions, so that a cursor skips the files of other collections. */
     VERSION_FILTERS("cairn.version.filters", 1),
     /** Whether a replay prefetches the rows of the next commands. */

@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
+import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.state.AccessTable;
@@ -123,20 +124,25 @@ final class BatchCommit implements Commit {
             int namespace = state.namespace(set.db(), set.key());
             MetaOverlay.Entry entry = metas.find(KeyHash.of(namespace, set.key()), namespace, set.key());
             OldString replaced = entry != null && entry.isTouchedOnce() ? OldString.of(entry.original) : null;
-            if (replaced != null) {
+            if (entry != null && replaced != null) {
                 found.add(new Hint(set.end(), set.checksum(), replaced));
+                entry.hasHint = true;
             }
         }
         return found;
     }
 
-    /** A replica probably has to read from disk what its primary had to. */
+    /** A replica probably has to read from disk what its primary had to. The hint of a SET is smaller than a row. */
     private List<OldRow> oldRows(Keyspace current) {
         List<OldRow> found = new ArrayList<>(log.oldRows().size());
         for (OldRow old : log.oldRows()) {
             int namespace = current.state().namespace(old.db(), old.key());
-            if (metas.isTouched(namespace, old.key())
-                    && current.diskStore().takeValueRead(KeyHash.of(namespace, old.key()))) {
+            int hash = KeyHash.of(namespace, old.key());
+            MetaOverlay.Entry entry = metas.find(hash, namespace, old.key());
+            if (entry != null
+                    && entry.touched()
+                    && current.diskStore().takeValueRead(hash)
+                    && !(entry.hasHint && old.replacesHead())) {
                 found.add(old);
             }
         }
@@ -145,11 +151,11 @@ final class BatchCommit implements Commit {
 
     /** Records the hints when the WAL has the commands, and the key counts do not include them yet. */
     private void recordHints(AppliedState state) {
+        long base = state.offset() - log.size();
         if (hintLog != null && !oldRows.isEmpty() && replayedTo < 0) {
-            hintLog.oldRows().record(state.offset() - log.size(), oldRows);
+            hintLog.oldRows().record(base, oldRows, () -> new KeyCounts(base, state.allKeys(), state.allExpires()));
         }
         if (hintLog != null && !hints.isEmpty() && replayedTo < 0) {
-            long base = state.offset() - log.size();
             hintLog.record(
                     base,
                     hints,

@@ -37,6 +37,9 @@ final class BatchEffects implements Commit.Log {
     /** Bounds the heap for hints, here and in a replay. */
     private static final int MAX_SETS = 8192;
 
+    /** The heap of an old row without its arrays. */
+    private static final int OLD_ROW_OVERHEAD_BYTES = 96;
+
     /** A record of the WAL is shorter than 2 GB, with room for the other units of its batch. */
     private static final long MAX_UNIT_BYTES = Integer.MAX_VALUE - (64L << 20);
 
@@ -91,7 +94,7 @@ final class BatchEffects implements Commit.Log {
         boolean isRepeated =
                 !oldRows.isEmpty() && oldRows.get(oldRows.size() - 1).key() == key;
         if (!isRepeated && oldRowBytes < LargeRows.THRESHOLD_BYTES) {
-            oldRowBytes += row.length;
+            oldRowBytes += (long) OLD_ROW_OVERHEAD_BYTES + row.length;
             oldRows.add(new OldRow(bytes.size(), ofDb, key, ByteBuffer.wrap(row)));
         }
     }

@@ -352,10 +352,19 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     public byte @Nullable [] write(int db, byte[] key) {
         MetaOverlay.Entry entry = loadAlive(db, key);
         byte[] row = complete(entry);
-        if (listsOldRows && row != null && !entry.touched() && !entry.changed() && OldRow.isEligible(key, row)) {
-            log.oldRow(db, key, row);
+        if (listsOldRows && row != null) {
+            listOldRow(entry, row);
         }
         return row;
+    }
+
+    private void listOldRow(MetaOverlay.Entry entry, byte[] row) {
+        if (!entry.touched()
+                && !entry.changed()
+                && current().diskStore().wasValueRead(entry.hash)
+                && OldRow.isEligible(entry.key, row)) {
+            log.oldRow(entry.db, entry.key, row);
+        }
     }
 
     /**
@@ -363,7 +372,12 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * a {@linkplain MetaRow head}, which can be {@linkplain #set set} only for the same key.
      */
     public byte @Nullable [] writeHead(int db, byte[] key) {
-        return metas.untrimmed(loadAlive(db, key), access);
+        MetaOverlay.Entry entry = loadAlive(db, key);
+        byte[] row = metas.untrimmed(entry, access);
+        if (listsOldRows && row != null && !SplitRow.hasValueRow(row)) {
+            listOldRow(entry, row);
+        }
+        return row;
     }
 
     /** Returns an entry's row with its value. The stripe is held, so the stored value is the one of the head. */

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.IndexHooks;
+import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.keyspace.lock.LockMode;
@@ -524,9 +525,21 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
      *     known without a read
      */
     public boolean assume(int db, byte[] key, OldString stored) {
+        return !isExclusive() && assume(db, key, stored.placeholder());
+    }
+
+    /**
+     * Like {@link #assume(int, byte[], OldString)}, for a {@linkplain OldRow#isShortString short string}. Any command may
+     * follow, because that row refers to no other.
+     */
+    public boolean assumeShortString(int db, byte[] key, byte[] row) {
+        return OldRow.isShortString(row) && assume(db, key, row);
+    }
+
+    private boolean assume(int db, byte[] key, byte[] row) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
-        if (!held.holds(hash)
+        if (!(isExclusive() || held.holds(hash))
                 || metas.find(hash, namespace, key) != null
                 || current().store().peekPrefix(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) != null
                 || (current().store() instanceof DiskStore disk && disk.provesAbsent(hash, namespace, key))) {
@@ -535,9 +548,8 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         if (current().store() instanceof DiskStore disk) {
             disk.assumesHead();
         }
-        byte[] placeholder = stored.placeholder();
-        metas.add(hash, db, namespace, key, placeholder, false).isAssumed = true;
-        accessed(hash, placeholder, mode.areWritesQuiet());
+        metas.add(hash, db, namespace, key, row, false).isAssumed = true;
+        accessed(hash, row, mode.areWritesQuiet());
         return true;
     }
 

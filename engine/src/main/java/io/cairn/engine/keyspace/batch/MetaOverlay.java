@@ -41,7 +41,8 @@ final class MetaOverlay {
         byte @Nullable [] original;
         private final boolean isTrimmed;
         byte @Nullable [] row;
-        boolean isAssumed; // whether the original is a placeholder from a hint
+        boolean isAssumed; // whether the original comes from a hint or an old row
+        boolean hasHint; // whether the commit records a hint for its SET
         byte @Nullable [] suppliedValue; // takes the place of the stored value row
         private byte @Nullable [] completeOriginal;
         private int parkedAt = -1; // the index of the entry, while a row is parked

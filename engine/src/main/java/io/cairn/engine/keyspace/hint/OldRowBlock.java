@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   block:  crc32c of the rest(4) version(1) id length(1) id end(8) entry... zeros
  *   entry:  row length(2) key length(2) position(8) database(4) key row
+ *   counts: an entry with the database 7fffffff, an empty key, and keys(8) expires(8) as its row
  * </pre>
  *
- * <p>Integers are big-endian. No position exceeds the end, and the ends of consecutive blocks increase.
+ * <p>Integers are big-endian. No position exceeds the end, and the ends of consecutive blocks increase. Release 1.4
+ * ignores the counts and the rows of short strings. It would close its link at a block of another version.
  *
  * <p><i>Immutable.</i>
  */
@@ -25,6 +27,21 @@ public record OldRowBlock(String id, long end, byte[] bytes) implements BlockLog
     private static final byte VERSION = 1;
     private static final int ID_LENGTH_AT = 5;
     private static final int ENTRY_BYTES = 16;
+    private static final int COUNTS_DB = Integer.MAX_VALUE;
+    private static final int COUNTS_BYTES = 2 * Long.BYTES;
+
+    /** A statement about the primary's data. */
+    public sealed interface Entry permits OldRow, KeyCounts {
+        /** Returns the position of the WAL at which it is true. */
+        long position();
+    }
+
+    /** Returns the row in which counts are stored. Its position is relative to theirs. */
+    static OldRow asRow(KeyCounts counts) {
+        ByteBuffer row =
+                ByteBuffer.allocate(COUNTS_BYTES).putLong(counts.keys()).putLong(counts.expires());
+        return new OldRow(0, COUNTS_DB, new byte[0], row.flip());
+    }
 
     /** Decodes the header of a block and keeps the array. Returns null if it is corrupt or has another version. */
     public static @Nullable OldRowBlock decode(byte[] bytes) {
@@ -42,8 +59,8 @@ public record OldRowBlock(String id, long end, byte[] bytes) implements BlockLog
     }
 
     /** Decodes the entries, up to the first invalid one. */
-    public List<OldRow> rows() {
-        List<OldRow> rows = new ArrayList<>();
+    public List<Entry> entries() {
+        List<Entry> entries = new ArrayList<>();
         ByteBuffer in = ByteBuffer.wrap(bytes).position(indexOfEnd(bytes) + Long.BYTES);
         while (in.remaining() >= ENTRY_BYTES) {
             int rowBytes = in.getChar();
@@ -54,10 +71,14 @@ public record OldRowBlock(String id, long end, byte[] bytes) implements BlockLog
                 break;
             }
             in.get(key);
-            rows.add(new OldRow(position, db, key, in.slice(in.position(), rowBytes)));
+            ByteBuffer row = in.slice(in.position(), rowBytes);
+            entries.add(
+                    db == COUNTS_DB && rowBytes == COUNTS_BYTES
+                            ? new KeyCounts(position, row.getLong(), row.getLong())
+                            : new OldRow(position, db, key, row));
             in.position(in.position() + rowBytes);
         }
-        return rows;
+        return entries;
     }
 
     /** A block that is being filled. */

@@ -4,6 +4,7 @@ import io.cairn.wal.CommitLog;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,11 +17,15 @@ public final class OldRowLog {
     /** The rows that may be added before the first call of {@link #retain}. */
     private static final long FIRST_BYTES = 32 << 20;
 
+    /** The key counts are recorded after this many rows. A replay commits in order to compare them. */
+    private static final int ROWS_PER_COUNTS = 256;
+
     private final BlockLog<OldRowBlock> blocks;
     private final CommitLog wal;
     private final LongAdder used = new LongAdder();
 
     private OldRowBlock.@Nullable Builder filling; // guarded by this
+    private int rowsUntilCounts; // guarded by this
     private volatile long maxBytes;
 
     OldRowLog(Path directory, CommitLog wal) {
@@ -29,17 +34,31 @@ public final class OldRowLog {
         this.maxBytes = blocks.bytes() + FIRST_BYTES;
     }
 
-    /** Records the rows of the commit that the WAL has just appended. Their positions are relative to {@code base}. */
-    public synchronized void record(long base, List<OldRow> rows) {
+    /**
+     * Records the rows of the commit that the WAL has just appended.
+     *
+     * @param base the position of the commit's first command, to which those of the rows are relative
+     * @param counts supplies the counts at that position
+     */
+    public synchronized void record(long base, List<OldRow> rows, Supplier<KeyCounts> counts) {
         String id = wal.identity().id();
-        OldRowBlock.Builder block = filling != null && filling.id.equals(id) ? filling : new OldRowBlock.Builder(id);
-        for (OldRow row : rows) {
-            if (!block.fits(row)) {
-                add(block.finish(blocks.end()));
-                block = new OldRowBlock.Builder(id);
-            }
-            block.add(base, row);
+        if (rowsUntilCounts <= 0) {
+            append(id, base, OldRowBlock.asRow(counts.get()));
+            rowsUntilCounts = ROWS_PER_COUNTS;
         }
+        for (OldRow row : rows) {
+            append(id, base, row);
+        }
+        rowsUntilCounts -= rows.size();
+    }
+
+    private void append(String id, long base, OldRow row) {
+        OldRowBlock.Builder block = filling != null && filling.id.equals(id) ? filling : new OldRowBlock.Builder(id);
+        if (!block.fits(row)) {
+            add(block.finish(blocks.end()));
+            block = new OldRowBlock.Builder(id);
+        }
+        block.add(base, row);
         filling = block;
     }
 

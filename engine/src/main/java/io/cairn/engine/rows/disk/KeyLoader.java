@@ -110,6 +110,7 @@ final class KeyLoader {
         List<Lookup> missing = new ArrayList<>();
         bytes += read(Family.META, withoutHead, missing::add, (lookup, row) -> {
             buffer.foundInMeta(row);
+            reader.noteRead(lookup.hash, row);
             lookedUpHead(lookup.key, row);
             if (lacksValue(lookup.key, row)) {
                 heads.put(lookup, row);

@@ -196,6 +196,11 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public boolean wasValueRead(int hash) {
+        return reader.wasValueRead(hash);
+    }
+
+    @Override
     public boolean takeValueRead(int hash) {
         return reader.takeValueRead(hash);
     }

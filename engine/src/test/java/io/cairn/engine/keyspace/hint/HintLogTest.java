@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.hint;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.platform.files.FsDirectory;
 import io.cairn.testing.Seeded;
@@ -229,7 +231,7 @@ class HintLogTest {
         for (int i = 0; i < commits; i++) {
             long base = wal.end();
             wal.append(ByteBuffer.allocate(100), 0, 0);
-            log.oldRows().record(base, Collections.nCopies(100, row));
+            log.oldRows().record(base, Collections.nCopies(100, row), () -> new KeyCounts(base, 7, 5));
         }
     }
 
@@ -258,7 +260,7 @@ class HintLogTest {
         BlockLog<OldRowBlock>.Cursor cursor = log.oldRows().from(0);
         long found = 0;
         for (OldRowBlock block = cursor.peekAfter(100); block != null; block = cursor.peekAfter(100)) {
-            found += block.rows().stream()
+            found += rows(block).stream()
                     .filter(row -> row.position() == 100 && row.db() == 3)
                     .count();
             cursor.advance();
@@ -273,18 +275,60 @@ class HintLogTest {
         random.setSeed(seed);
         writeOldRows(1);
         OldRowBlock valid = log.oldRows().from(0).peek();
-        byte[] own = valid.rows().get(0).copy();
+        byte[] own = rows(valid).get(0).copy();
         for (int i = 0; i < 1000; i++) {
             byte[] bytes = valid.bytes().clone();
             bytes[random.nextInt(random.nextBoolean() ? 50 : bytes.length)] = (byte) random.nextInt();
             ByteBuffer.wrap(bytes).putInt(BlockLog.checksum(bytes));
             OldRowBlock block = OldRowBlock.decode(bytes);
-            for (OldRow old : block == null ? List.<OldRow>of() : block.rows()) {
+            for (OldRow old : block == null ? List.<OldRow>of() : rows(block)) {
                 byte[] row = old.copy();
                 boolean isSame = OldRow.isEligible(old.key(), row) && OldRow.compare(row, own) == OldRow.Verdict.SAME;
                 assertTrue(old.position() <= block.end() && (!isSame || Arrays.equals(row, own)));
             }
         }
+    }
+
+    @Test
+    void recordsTheKeyCountsBeforeTheRowsOfSomeCommits() throws IOException {
+        writeOldRows(5);
+        BlockLog<OldRowBlock>.Cursor cursor = log.oldRows().from(0);
+        List<OldRowBlock.Entry> entries = new ArrayList<>();
+        for (OldRowBlock block = cursor.peek(); block != null; block = cursor.peek()) {
+            entries.addAll(block.entries());
+            cursor.advance();
+        }
+        assertEquals(new KeyCounts(0, 7, 5), entries.get(0));
+        assertEquals(new KeyCounts(300, 7, 5), entries.get(301));
+        assertEquals(2, entries.stream().filter(KeyCounts.class::isInstance).count());
+    }
+
+    @Test
+    void trustsOnlyShortStringsThatReferToNoOtherRow() {
+        byte[] longest = row(ValueType.STRING, new byte[SplitRow.INLINE_MAX_BYTES]);
+        byte[] split = row(ValueType.STRING, new byte[SplitRow.INLINE_MAX_BYTES + 1]);
+        assertTrue(OldRow.isShortString(longest));
+        assertTrue(OldRow.isShortString(row(ValueType.STRING, new byte[0])));
+        for (byte[] other : List.of(
+                split,
+                SplitRow.head(split),
+                Arrays.copyOf(longest, 1),
+                Arrays.copyOf(longest, 9),
+                MetaRow.withExpiry(longest, -2),
+                MetaRow.withFieldsExpiry(longest, 7),
+                MetaRow.of(ValueType.STRING, Encoding.RAW, true, 7, new byte[16]),
+                MetaRow.of(ValueType.STRING, Encoding.QUICKLIST, false, 7, new byte[4]),
+                row(ValueType.STRING, "HYLL".getBytes(US_ASCII)),
+                row(ValueType.HASH, new byte[4]))) {
+            assertFalse(OldRow.isShortString(other), Arrays.toString(other));
+        }
+    }
+
+    private static List<OldRow> rows(OldRowBlock block) {
+        return block.entries().stream()
+                .filter(OldRow.class::isInstance)
+                .map(OldRow.class::cast)
+                .toList();
     }
 
     private static byte[] row(ValueType type, byte[] payload) {

@@ -88,7 +88,7 @@ class KeyLoaderTest {
                 assertTrue(store.isInMemory(key));
                 assertEquals(isLong && !key.needsValue(), store.isCold(new WantedKey(0, key.name(), true)));
                 // Without this, a primary would record no old row for its replicas.
-                assertEquals(isLong && key.needsValue(), store.takeValueRead(RowHash.of(0, key.name())));
+                assertEquals(!isLong || key.needsValue(), store.takeValueRead(RowHash.of(0, key.name())));
             }
         }
     }

@@ -9,24 +9,32 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.server.crash.CrashedState;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,6 +44,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class OldRowsIT {
     private static final String USED = "wal_old_rows_used";
     private static final String BYTES = "wal_old_rows_bytes";
+    private static final int KEYS = 1000;
 
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -124,7 +133,7 @@ final class OldRowsIT {
         // The former primary records rows for writes that it must discard, at offsets that the new one uses too.
         second.promote();
         keyspace(first).flush();
-        for (int key = 0; key < 900; key += 6) {
+        for (int key = 0; key < 1050; key += 7) {
             first.text("SETRANGE", "k" + key, "0", "discarded");
         }
         first.follow(second);
@@ -242,6 +251,143 @@ final class OldRowsIT {
         assertFalse(keyspace(replica.startAsReplicaOf(primary)).trustsHints());
     }
 
+    @Test
+    void shortStringsNeedNoReadsAndASetGetsOnlyItsHint() throws IOException {
+        Node primary = primaryWithCounters();
+        Node replica = replicaOf(primary);
+        onEachKey(primary, "SET K 5");
+        assertEquals(0, number(primary, BYTES));
+        AtomicLong reads = new AtomicLong();
+        DiskReads.injectFaults(
+                mode -> reads.addAndGet(Thread.currentThread().getName().equals("applier") ? 1 : 0));
+        testbed.closeLater(() -> DiskReads.injectFaults(null));
+        asBacklog(
+                () -> {
+                    onEachKey(primary, "INCR K");
+                    onEachKey(primary, "PEXPIREAT K 9000000000000");
+                    onEachKey(primary, "SETRANGE K 500 long");
+                },
+                primary,
+                replica);
+        // The last block is not written before it is full.
+        assertTrue(number(replica, USED) > 2.5 * KEYS, "used " + number(replica, USED));
+        assertTrue(reads.get() > 0 && reads.get() < KEYS, "reads " + reads);
+        assertTrue(keyspace(replica).trustsHints());
+        assertEquals(onEachKey(primary, "GET K"), onEachKey(replica, "GET K"));
+        assertEquals(onEachKey(primary, "PEXPIRETIME K"), onEachKey(replica, "PEXPIRETIME K"));
+        assertClean(replica);
+    }
+
+    /** The counts reveal a single key that is missing or has lost its TTL, and the sample reveals the other differences. */
+    @ParameterizedTest
+    @CsvSource({
+        "DEL K, 500, 501",
+        "PERSIST K, 500, 501",
+        "INCR K, 0, 1000",
+        "PEXPIREAT K 8000000000001, 0, 1000",
+        "SETRANGE K 500 x, 0, 1000",
+        "SETRANGE K 90000 x, 0, 1000"
+    })
+    void aReplicaWithOtherShortStringsReportsItAndStaysConsistent(String change, int from, int to) throws IOException {
+        Node primary = primaryWithCounters();
+        Node replica = replicaOf(primary);
+        diverge(replica, change, from, to);
+        List<String> own = onEachKey(replica, "STRLEN K");
+        asBacklog(() -> onEachKey(primary, "PEXPIREAT K 9000000000000"), primary, replica);
+        assertFalse(keyspace(replica).trustsHints());
+        assertEquals(0, number(replica, USED));
+        assertEquals(own, onEachKey(replica, "STRLEN K"));
+        assertClean(replica);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "INCR K, errors=0 warnings=0",
+        "PEXPIREAT K 8000000000001, outdated entry",
+        "SETRANGE K 500 x, unused value row",
+        "SETRANGE K 90000 x, no key refers to"
+    })
+    void aKeyThatEscapesTheSampleGetsThePrimarysValue(String change, String finding) throws IOException {
+        Node primary = primaryWithCounters();
+        Node replica = replicaOf(primary);
+        diverge(replica, change, 7, 8);
+        asBacklog(() -> onEachKey(primary, "PEXPIREAT K 9000000000000"), primary, replica);
+        assertEquals(onEachKey(primary, "GET K"), onEachKey(replica, "GET K"));
+        replica.stop();
+        String report = CommandRun.of("check", replica.directory()).out();
+        assertTrue(report.contains("errors=0") && report.contains(finding), report);
+    }
+
+    /** With the primary's head, the long string would be unreadable, and the rows of the hash would have no owner. */
+    @ParameterizedTest
+    @CsvSource({
+        "SETRANGE K 500 x, APPEND K more, PERSIST K, GET K",
+        "HSET K f V, HSET K g VVVVVVVVVV, HSET K f 1, HGET K g"
+    })
+    void longValuesAndCollectionsKeepTheirOwnHeads(String create, String change, String update, String read)
+            throws IOException {
+        Node primary = node().start();
+        onEachKey(primary, create.replace("V", "v".repeat(500)));
+        onEachKey(primary, "PEXPIREAT K 8000000000000");
+        Node replica = replicaOf(primary);
+        diverge(replica, change.replace("V", "v".repeat(500)), 7, 27);
+        List<String> own = onEachKey(replica, read);
+        asBacklog(() -> onEachKey(primary, update), primary, replica);
+        assertEquals(own, onEachKey(replica, read));
+        assertClean(replica);
+    }
+
+    private Node primaryWithCounters() throws IOException {
+        Node primary = node().start();
+        onEachKey(primary, "SET K 1 PXAT 8000000000000");
+        return primary;
+    }
+
+    /** The names are long, so that few keys fill a block. */
+    private static byte[][] command(String template, int key) {
+        return Stream.of(template.split(" "))
+                .map(word -> ByteText.bytes(word.equals("K") ? "counter:".repeat(20) + key : word))
+                .toArray(byte[][]::new);
+    }
+
+    /** Runs a command on each key after a flush, and returns the replies. */
+    private static List<String> onEachKey(Node node, String template) throws IOException {
+        keyspace(node).flush();
+        try (RespClient client = node.connect()) {
+            for (int key = 0; key < KEYS; key++) {
+                client.send((Object[]) command(template, key));
+            }
+            client.flush();
+            List<String> replies = new ArrayList<>();
+            for (int key = 0; key < KEYS; key++) {
+                replies.add(Node.format(client.receive()));
+                assertFalse(replies.get(key).contains("Failure"), replies.get(key));
+            }
+            return replies;
+        }
+    }
+
+    /** Changes a range of keys on a replica. Its store stays consistent, and nothing records the difference. */
+    private static void diverge(Node replica, String template, int from, int to) {
+        CommandExecutor executor = CrashedState.executor();
+        try (CommittableBatch batch = new CommittableBatch(replica.server().context(), true)) {
+            batch.exclusively(() -> {
+                batch.mode().streaming(true);
+                for (int key = from; key < to; key++) {
+                    executor.execute(batch, 0, command(template, key));
+                    batch.endUnit();
+                }
+                batch.replayed(keyspace(replica).state().offset(), 0);
+            });
+        }
+    }
+
+    private static void assertClean(Node node) throws IOException {
+        node.stop();
+        String report = CommandRun.of("check", node.directory()).exited(0).out();
+        assertTrue(report.contains("errors=0 warnings=0"), report);
+    }
+
     private static void assertHaveUsedRows(Node... nodes) throws IOException {
         for (Node node : nodes) {
             assertTrue(keyspace(node).trustsHints(), "a row was wrong");
@@ -252,9 +398,7 @@ final class OldRowsIT {
     private static void stopAndCheck(UpdateModel model, Node... nodes) throws IOException {
         for (Node node : nodes) {
             model.verify(node);
-            node.stop();
-            String report = CommandRun.of("check", node.directory()).exited(0).out();
-            assertTrue(report.contains("errors=0 warnings=0"), report);
+            assertClean(node);
         }
     }
 }

@@ -13,7 +13,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 
 /**
- * Sends random updates of long strings and packed collections to a primary, and the same to a server in memory, which
+ * Sends random updates of strings and packed collections to a primary, and the same to a server in memory, which
  * has no hints. Most updates keep the length of their value, so a head does not reveal an outdated row.
  */
 final class UpdateModel {
@@ -43,7 +43,12 @@ final class UpdateModel {
                     "JSON.SET K $ []",
                     "JSON.ARRAPPEND K $ QUOTED",
                     "JSON.GET K",
-                    "JSON.SET K $[3] QUOTED|JSON.SET K $[5] QUOTED"));
+                    "JSON.SET K $[3] QUOTED|JSON.SET K $[5] QUOTED"),
+            new Kind(
+                    "DEL K",
+                    "INCRBY K N",
+                    "GET K",
+                    "INCR K|DECRBY K N|SETRANGE K 0 7|GETSET K N|SET K N KEEPTTL|GETDEL K;INCR K|SETRANGE K 500 V;SET K N"));
 
     private static final List<String> FOR_ANY_KEY = List.of(
             "PEXPIREAT K TIME",
