@@ -129,6 +129,9 @@ public final class WalCommands implements Closeable {
         if (wanted > buffer.capacity() && heap.tryResize(wanted)) {
             resize((int) wanted);
         }
+        if (buffer.remaining() > buffer.capacity() / 2) {
+            return; // a short window is not worth moving the whole buffer
+        }
         buffer.compact();
         try {
             while (buffer.hasRemaining()
