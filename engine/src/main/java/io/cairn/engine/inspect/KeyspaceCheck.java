@@ -3,6 +3,7 @@ package io.cairn.engine.inspect;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread; {@link #progress} may be called from any thread.</i>
  */
-final class KeyspaceCheck {
+public final class KeyspaceCheck {
     /** The number of versions that one scan of the keys searches for. */
     private static final int VERSIONS_PER_SCAN = 1 << 18;
 
@@ -51,6 +53,8 @@ final class KeyspaceCheck {
     private final RowView rows;
     private final AppliedState state;
     private final CheckReport report;
+    private final boolean checksContent;
+    private final Runnable step;
     private final Namespaces namespaces;
     private final long[] keys;
     private final long[] expires;
@@ -59,12 +63,30 @@ final class KeyspaceCheck {
     private final AtomicLong checked = new AtomicLong();
 
     KeyspaceCheck(RowView rows, AppliedState state, CheckReport report) {
+        this(rows, state, report, true, () -> {});
+    }
+
+    private KeyspaceCheck(RowView rows, AppliedState state, CheckReport report, boolean checksContent, Runnable step) {
+        this.checksContent = checksContent;
+        this.step = step;
         this.rows = rows;
         this.state = state;
         this.report = report;
         this.namespaces = new Namespaces(rows, state);
         this.keys = new long[state.spaces()];
         this.expires = new long[state.spaces()];
+    }
+
+    /**
+     * Checks a checkpoint for everything but the content of its values, so it reads few of their elements.
+     *
+     * @param step runs before each key, expiry entry and version, and may pause or throw
+     */
+    public static CheckReport ofReferences(RowView checkpoint, Runnable step) {
+        CheckReport report = new CheckReport();
+        AppliedState state = Objects.requireNonNull(StateRows.read(checkpoint, AppliedState.MAX_DATABASES));
+        new KeyspaceCheck(checkpoint, state, report, false, step).run();
+        return report;
     }
 
     /** The fraction of the keys that have been checked. */
@@ -117,13 +139,14 @@ final class KeyspaceCheck {
             byte[] collectedTo = null;
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 int namespace = MetaKey.namespace(cursor.key());
+                step.run();
                 if (namespace != current) {
                     current = namespace;
                     space = namespaces.space(namespace);
                     collectedTo = namespaces.collectedTo(namespace);
                 }
                 if (space >= 0 || (collectedTo != null && Arrays.compareUnsigned(cursor.key(), collectedTo) >= 0)) {
-                    visitor.visit(namespace, space, MetaKey.name(cursor.key()), cursor.value());
+                    visitor.visit(namespace, space, MetaKey.name(cursor.key()), cursor.head());
                 }
             }
         }
@@ -147,7 +170,8 @@ final class KeyspaceCheck {
                 if (state.hasSlots() && KeySlot.of(key) != space) {
                     throw new CorruptStoreException("it belongs to slot " + KeySlot.of(key));
                 }
-                long orphans = DataTypes.check(complete(MetaKey.of(namespace, key), meta, values), rows);
+                byte[] complete = complete(MetaKey.of(namespace, key), meta, values);
+                long orphans = checksContent ? DataTypes.check(complete, rows) : 0;
                 if (orphans > 0) {
                     report.add(
                             Finding.Kind.ORPHANED,
@@ -256,13 +280,14 @@ final class KeyspaceCheck {
         byte[] end = Arrays.copyOf(metaKey, metaKey.length + 1);
         try (RowCursor cursor = rows.cursor(Family.META, metaKey, end, ReadMode.DISK)) {
             cursor.seekToFirst();
-            return cursor.valid() ? cursor.value() : null;
+            return cursor.valid() ? cursor.head() : null;
         }
     }
 
     private void eachExpiryEntry(ObjIntConsumer<byte[]> visitor) {
         try (RowCursor cursor = all(Family.EXPIRES)) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                step.run();
                 byte[] entry = cursor.key();
                 CheckedRows.require(entry.length >= EXPIRY_KEY_START, "an entry of the expiry index is malformed");
                 visitor.accept(entry, ByteBuffer.wrap(entry).getInt(Long.BYTES) & ~SystemRows.OF_FIELDS);
@@ -339,6 +364,7 @@ final class KeyspaceCheck {
             elements.seekToFirst();
             scores.seekToFirst();
             while (elements.valid() || scores.valid()) {
+                step.run();
                 long version = Math.min(versionAt(elements), versionAt(scores));
                 if (!isGarbage(version)) {
                     visitor.accept(version);

@@ -37,6 +37,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
+ *   <li>{@code reference-check} runs the {@link ReferenceCheck}.
  *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
  * </ul>
  *
@@ -102,12 +103,16 @@ public final class Janitor {
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect),
                 new Task("level0-merge", () -> IDLE_MILLIS, context, this::mergeFlushedFiles));
         Task scans = new Task("value-scan", () -> IDLE_MILLIS, context, this::scanValues);
+        ReferenceCheck references =
+                new ReferenceCheck(context, data, () -> closed || space.isBelow(REPLACED_SPACE_FACTOR));
+        Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
-        all = Stream.concat(Stream.concat(Stream.of(watch, scans), others.stream()), Stream.of(compactions, scrubs))
+        all = Stream.concat(
+                        Stream.concat(Stream.of(watch, scans, checks), others.stream()), Stream.of(compactions, scrubs))
                 .toList();
     }
 

@@ -170,7 +170,7 @@ public final class CommandPrefetcher {
         OldRow old = key == null || oldRows == null ? null : oldRows.expected(end, db, key);
         byte[] head = old == null ? null : old.head();
         if (isData
-                && ((old != null && old.replacesHead())
+                && ((oldRows != null && oldRows.replaceAllReads(executor, end, db, args))
                         || hasHint.test(end)
                         || (key != null && prefetcher.isCached(db, key, head)))) {
             creditNanos.addAndGet(-HINTED_NANOS);

@@ -167,7 +167,7 @@ final class KeyWindow {
     private void add(Keyspace keyspace, int selected, byte[][] args, long commandEnd, List<WantedKey> keys) {
         byte[] only = executor.simpleKey(args);
         OldRow old = only == null || oldRows == null ? null : oldRows.expected(commandEnd, selected, only);
-        if (old != null && old.replacesHead()) {
+        if (oldRows != null && oldRows.replaceAllReads(executor, commandEnd, selected, args)) {
             return;
         }
         boolean needsValue = old == null && executor.readsValues(args);

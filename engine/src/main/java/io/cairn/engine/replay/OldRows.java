@@ -23,9 +23,10 @@ import org.jspecify.annotations.Nullable;
  * because the heap could not hold all the rows between them.
  *
  * <ul>
- *   <li>A long row replaces the read of a value only if this node's own head is the same, so no head of another node is
- *       ever written.
- *   <li>A short string needs no read at all, once the replay has passed key counts that equal this node's.
+ *   <li>A long row replaces the read of a value only if this node's own head is the same, so the head of a long value never
+ *       comes from another node.
+ *   <li>A short string needs no read at all, once the replay has passed key counts that equal this node's. A later
+ *       check of the store finds the rows that this has left behind on a node with other data.
  *   <li>Now and then a row is read anyway, and it is compared whenever it is in memory. A different row or count ends the
  *       use of all hints.
  * </ul>
@@ -117,6 +118,21 @@ final class OldRows {
         return null;
     }
 
+    /** Returns whether the command that ends at a position has keys, and probably needs to read none of them. */
+    boolean replaceAllReads(CommandExecutor executor, long end, int selected, byte[][] args) {
+        advance(end - MAX_UNIT_BYTES, end - 1);
+        if (current.isEmpty()) {
+            return false;
+        }
+        int[] keys = {0};
+        int[] replaced = {0};
+        executor.keys(selected, args, (key, db) -> {
+            OldRow old = replaced[0] == keys[0]++ ? expected(end, db, key) : null;
+            replaced[0] += old != null && old.replacesHead() ? 1 : 0;
+        });
+        return keys[0] > 0 && replaced[0] == keys[0];
+    }
+
     /**
      * Returns the primary's counts if they are known for the unit that begins at {@code start}. The caller then commits and
      * calls {@link #compare}.
@@ -163,7 +179,10 @@ final class OldRows {
 
     private boolean supply(CommittableBatch batch, OldRow old, byte[] row) {
         if (old.replacesHead()) {
-            if (hasSameCounts && !verifiesShortString && batch.assumeShortString(old.db(), old.key(), row)) {
+            if (hasSameCounts
+                    && !verifiesShortString
+                    && hints.unchecked().add()
+                    && batch.assumeShortString(old.db(), old.key(), row)) {
                 hints.oldRows().countUse();
                 return true;
             }

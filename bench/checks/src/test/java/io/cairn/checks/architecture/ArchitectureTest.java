@@ -215,6 +215,7 @@ class ArchitectureTest {
             new Arrow(
                     "engine.maintenance",
                     "engine.directory",
+                    "engine.inspect",
                     "engine.keyspace",
                     "engine.keyspace.batch",
                     "engine.keyspace.event",

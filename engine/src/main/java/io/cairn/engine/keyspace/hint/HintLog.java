@@ -26,6 +26,7 @@ public final class HintLog {
 
     private final BlockLog<HintBlock> blocks;
     private final OldRowLog oldRows;
+    private final UncheckedWrites unchecked;
     private final Path directory;
     private final Path contradiction;
     private final CommitLog wal;
@@ -37,6 +38,7 @@ public final class HintLog {
     private HintLog(Path directory, CommitLog wal) {
         this.blocks = new BlockLog<>(new HintFiles(directory, "", HintBlock.BYTES), wal, HintBlock::decode);
         this.oldRows = new OldRowLog(directory, wal);
+        this.unchecked = new UncheckedWrites(directory);
         this.directory = directory;
         this.contradiction = directory.resolve("CONTRADICTED");
         this.isContradicted = Files.exists(contradiction);
@@ -46,6 +48,11 @@ public final class HintLog {
     /** Opens the hints of a WAL, and deletes those for a tail that it has lost. The first block creates the directory. */
     public static HintLog open(Path directory, CommitLog wal) {
         return new HintLog(directory, wal);
+    }
+
+    /** Returns the writes that have trusted an old row since the last check of the store. */
+    public UncheckedWrites unchecked() {
+        return unchecked;
     }
 
     /** Returns the hints that contain values. */

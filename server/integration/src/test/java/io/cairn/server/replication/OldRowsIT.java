@@ -141,6 +141,8 @@ final class OldRowsIT {
         Await.awaitInSync(second::info, third::info);
         asBacklog(() -> update(model, second), second, first, third);
         assertHaveUsedRows(first, third);
+        assertTrue(Objects.requireNonNull(keyspace(third).hints()).unchecked().add());
+        assertTrue(passesReferenceCheck(third));
         stopAndCheck(model, third, first, second);
     }
 
@@ -305,17 +307,48 @@ final class OldRowsIT {
         "INCR K, errors=0 warnings=0",
         "PEXPIREAT K 8000000000001, outdated entry",
         "SETRANGE K 500 x, unused value row",
-        "SETRANGE K 90000 x, no key refers to"
+        "SETRANGE K 90000 x, no key refers to",
+        "DEL K;XADD K 1-1 f v;PEXPIREAT K 8000000000000, no key refers to"
     })
-    void aKeyThatEscapesTheSampleGetsThePrimarysValue(String change, String finding) throws IOException {
+    void aKeyThatEscapesTheSampleGetsThePrimarysValueAndWhatItLeavesIsReported(String changes, String finding)
+            throws IOException {
         Node primary = primaryWithCounters();
         Node replica = replicaOf(primary);
-        diverge(replica, change, 7, 8);
+        for (String change : changes.split(";")) {
+            diverge(replica, change, 7, 8);
+        }
+
         asBacklog(() -> onEachKey(primary, "PEXPIREAT K 9000000000000"), primary, replica);
+
         assertEquals(onEachKey(primary, "GET K"), onEachKey(replica, "GET K"));
+        assertTrue(keyspace(replica).trustsHints());
         replica.stop();
         String report = CommandRun.of("check", replica.directory()).out();
         assertTrue(report.contains("errors=0") && report.contains(finding), report);
+        replica.startAsReplicaOf(primary);
+        assertEquals(report.contains("warnings=0"), passesReferenceCheck(replica));
+    }
+
+    @Test
+    void differencesThatCancelOutInTheCountsAreReported() throws IOException {
+        Node primary = primaryWithCounters();
+        primary.text("SET", "other", "1");
+        Node replica = replicaOf(primary);
+        diverge(replica, "PERSIST K", 7, 8);
+        diverge(replica, "PEXPIREAT other 8000000000000", 0, 1);
+
+        asBacklog(() -> onEachKey(primary, "INCR K"), primary, replica);
+
+        assertTrue(keyspace(replica).trustsHints());
+        assertFalse(passesReferenceCheck(replica));
+    }
+
+    private static boolean passesReferenceCheck(Node node) {
+        node.server().scheduler().runRound("reference-check");
+        node.server().scheduler().runRound("reference-check");
+        assertEquals(
+                0, Objects.requireNonNull(keyspace(node).hints()).unchecked().count());
+        return keyspace(node).trustsHints();
     }
 
     /** With the primary's head, the long string would be unreadable, and the rows of the hash would have no owner. */
