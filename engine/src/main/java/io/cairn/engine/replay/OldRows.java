@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldRowBlock;
+import io.cairn.engine.keyspace.hint.OldState;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.LargeRows;
@@ -46,7 +47,7 @@ final class OldRows {
     private final Keyspace keyspace;
     private final HintLog hints;
     private final BlockLog<OldRowBlock>.Cursor blocks;
-    private final Deque<OldRowBlock.Entry> ahead = new ArrayDeque<>();
+    private final Deque<OldState> ahead = new ArrayDeque<>();
     private final List<OldRow> current = new ArrayList<>();
     private long currentPosition = -1;
     private long currentBytes;
@@ -78,7 +79,7 @@ final class OldRows {
 
     /** Moves to the rows with the highest position in a range. Rows before that range may be skipped. */
     private void advance(long from, long to) {
-        for (OldRowBlock.Entry next = peek(from); next != null && next.position() <= to; next = peek(from)) {
+        for (OldState next = peek(from); next != null && next.position() <= to; next = peek(from)) {
             ahead.remove();
             if (next.position() != currentPosition) {
                 current.clear();
@@ -96,7 +97,7 @@ final class OldRows {
         }
     }
 
-    private OldRowBlock.@Nullable Entry peek(long from) {
+    private @Nullable OldState peek(long from) {
         OldRowBlock block = ahead.isEmpty() ? blocks.peekAfter(from) : null;
         if (block != null) {
             ahead.addAll(block.entries());

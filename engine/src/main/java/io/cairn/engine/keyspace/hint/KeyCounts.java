@@ -8,4 +8,4 @@ package io.cairn.engine.keyspace.hint;
  * @param keys the keys in all databases
  * @param expires how many of them have an expiry time
  */
-public record KeyCounts(long position, long keys, long expires) implements OldRowBlock.Entry {}
+public record KeyCounts(long position, long keys, long expires) implements OldState {}

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param row is shared with others, so its position must not change either
  */
-public record OldRow(long position, int db, byte[] key, ByteBuffer row) implements OldRowBlock.Entry {
+public record OldRow(long position, int db, byte[] key, ByteBuffer row) implements OldState {
     /** The limit for the key and the row together. Sending a longer row would cost about as much as reading it. */
     static final int MAX_BYTES = 9 << 10;
 

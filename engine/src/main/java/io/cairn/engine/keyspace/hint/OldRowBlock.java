@@ -30,12 +30,6 @@ public record OldRowBlock(String id, long end, byte[] bytes) implements BlockLog
     private static final int COUNTS_DB = Integer.MAX_VALUE;
     private static final int COUNTS_BYTES = 2 * Long.BYTES;
 
-    /** A statement about the primary's data. */
-    public sealed interface Entry permits OldRow, KeyCounts {
-        /** Returns the position of the WAL at which it is true. */
-        long position();
-    }
-
     /** Returns the row in which counts are stored. Its position is relative to theirs. */
     static OldRow asRow(KeyCounts counts) {
         ByteBuffer row =
@@ -59,8 +53,8 @@ public record OldRowBlock(String id, long end, byte[] bytes) implements BlockLog
     }
 
     /** Decodes the entries, up to the first invalid one. */
-    public List<Entry> entries() {
-        List<Entry> entries = new ArrayList<>();
+    public List<OldState> entries() {
+        List<OldState> entries = new ArrayList<>();
         ByteBuffer in = ByteBuffer.wrap(bytes).position(indexOfEnd(bytes) + Long.BYTES);
         while (in.remaining() >= ENTRY_BYTES) {
             int rowBytes = in.getChar();

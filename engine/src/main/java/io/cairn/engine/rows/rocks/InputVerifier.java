@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Predicate;
 import org.rocksdb.RateLimiter;
 
 /**
@@ -19,14 +20,21 @@ public final class InputVerifier {
     private static final long STEP_NANOS = 20_000_000;
 
     private final RocksDatabase database;
-    private final RocksWriter writer;
+    private final Predicate<String> isIntact;
+    private final BooleanSupplier isClosing;
     private final Path directory;
     private final LongConsumer sleepNanos;
     private final Set<String> verified = new HashSet<>();
 
-    InputVerifier(RocksDatabase database, RocksWriter writer, Path directory, LongConsumer sleepNanos) {
+    InputVerifier(
+            RocksDatabase database,
+            Predicate<String> isIntact,
+            BooleanSupplier isClosing,
+            Path directory,
+            LongConsumer sleepNanos) {
         this.database = database;
-        this.writer = writer;
+        this.isIntact = isIntact;
+        this.isClosing = isClosing;
         this.directory = directory;
         this.sleepNanos = sleepNanos;
     }
@@ -37,12 +45,12 @@ public final class InputVerifier {
             if (verified.contains(name)) {
                 continue;
             }
-            if (isCancelled.getAsBoolean() || writer.isClosing() || !writer.isIntact(name)) {
+            if (isCancelled.getAsBoolean() || isClosing.getAsBoolean() || !isIntact.test(name)) {
                 return false;
             }
             verified.add(name);
             long nanos = (long) (1e9 * directory.resolve(name).toFile().length() / bytesPerSecond());
-            for (; nanos > 0 && !isCancelled.getAsBoolean() && !writer.isClosing(); nanos -= STEP_NANOS) {
+            for (; nanos > 0 && !isCancelled.getAsBoolean() && !isClosing.getAsBoolean(); nanos -= STEP_NANOS) {
                 sleepNanos.accept(Math.min(nanos, STEP_NANOS));
             }
         }

@@ -285,7 +285,7 @@ public final class RocksWriter implements AutoCloseable {
 
     /** Creates a verifier for one series of compactions. */
     public InputVerifier newVerifier() {
-        return new InputVerifier(database, this, directory, LockSupport::parkNanos);
+        return new InputVerifier(database, this::isIntact, this::isClosing, directory, LockSupport::parkNanos);
     }
 
     /** Verifies a file. A compaction that finds corruption stops all writes, which an optional one must not risk. */

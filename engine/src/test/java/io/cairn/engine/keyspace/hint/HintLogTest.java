@@ -293,7 +293,7 @@ class HintLogTest {
     void recordsTheKeyCountsBeforeTheRowsOfSomeCommits() throws IOException {
         writeOldRows(5);
         BlockLog<OldRowBlock>.Cursor cursor = log.oldRows().from(0);
-        List<OldRowBlock.Entry> entries = new ArrayList<>();
+        List<OldState> entries = new ArrayList<>();
         for (OldRowBlock block = cursor.peek(); block != null; block = cursor.peek()) {
             entries.addAll(block.entries());
             cursor.advance();

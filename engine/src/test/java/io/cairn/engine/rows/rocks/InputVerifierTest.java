@@ -26,7 +26,8 @@ final class InputVerifierTest {
             writer.flush();
             Objects.requireNonNull(database.tuning().compactionLimiter()).setBytesPerSecond(BYTES_PER_SECOND);
             LongAdder nanos = new LongAdder();
-            InputVerifier verifier = new InputVerifier(database, writer, directory, nanos::add);
+            InputVerifier verifier =
+                    new InputVerifier(database, writer::isIntact, writer::isClosing, directory, nanos::add);
             for (int i = 0; i < 2; i++) {
                 assertTrue(verifier.areIntact(database.files(), () -> false));
                 assertEquals(1e9 * value.length / BYTES_PER_SECOND, nanos.doubleValue(), 1e6);
