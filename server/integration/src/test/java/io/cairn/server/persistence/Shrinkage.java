@@ -10,6 +10,9 @@ import java.util.List;
 record Shrinkage(int elementBytes, String fill, String shrink) {
     private static final int BLOB = 270_000;
 
+    /** A filter stores only the bits of its items, however long they are, and needs several to take its 8,000 bytes. */
+    private static final String FILTER = "BF.INSERT k# CAPACITY 10000 ERROR 1e-30 ITEMS a# b# c# d#";
+
     static final List<Shrinkage> ALL = List.of(
             new Shrinkage(300, "SET k# $", "DEL k#"),
             new Shrinkage(4000, "SET k# $", "UNLINK k#"),
@@ -44,8 +47,8 @@ record Shrinkage(int elementBytes, String fill, String shrink) {
             new Shrinkage(60_000, "JSON.SET k# . {\"f\":\"$\"}", "JSON.DEL k# .f"),
             new Shrinkage(60_000, "JSON.SET k# . [\"$\"]", "JSON.CLEAR k#"),
             new Shrinkage(60_000, "JSON.SET k# . [0,\"$\"]", "JSON.ARRTRIM k# . 0 0"),
-            new Shrinkage(4000, "BF.INSERT k# CAPACITY 10000 ERROR 1e-30 ITEMS $", "DEL k#"),
-            new Shrinkage(4000, "BF.INSERT k# CAPACITY 10000 ERROR 1e-30 ITEMS $", "PEXPIRE k# 2000"));
+            new Shrinkage(8000, FILTER, "DEL k#"),
+            new Shrinkage(8000, FILTER, "PEXPIRE k# 2000"));
 
     boolean namesElements() {
         return shrink.contains("#") || shrink.contains("$");
