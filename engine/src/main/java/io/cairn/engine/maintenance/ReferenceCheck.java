@@ -36,6 +36,9 @@ final class ReferenceCheck {
     /** A replica that lags again and again is checked only this often. */
     private static final long INTERVAL_MILLIS = TimeUnit.DAYS.toMillis(1);
 
+    /** A check that was cancelled or has failed is repeated after this time. */
+    private static final long RETRY_MILLIS = TimeUnit.HOURS.toMillis(1);
+
     private static final long BATCHES_MILLIS = 1000;
     private static final long WORK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final long PAUSE_NANOS = 3 * WORK_NANOS;
@@ -65,10 +68,11 @@ final class ReferenceCheck {
         boolean isDue = wasNecessary && writes > 0 && nowMillis >= nextMillis;
         wasNecessary = writes > 0;
         if (hints != null && isDue && !mustStop(keyspace) && context.awaitBatches(BATCHES_MILLIS)) {
-            nextMillis = nowMillis + INTERVAL_MILLIS;
+            nextMillis = nowMillis + RETRY_MILLIS;
             try {
                 check(keyspace, hints);
                 hints.unchecked().checked(writes);
+                nextMillis = nowMillis + INTERVAL_MILLIS;
             } catch (CancellationException e) {
                 LOG.info(
                         "the check after the use of old rows was cancelled, and will be repeated if it is still needed");

@@ -146,6 +146,7 @@ final class ServerSection {
                         .add("wal_records", wal.records())
                         .add("wal_hints_bytes", hints == null ? 0 : hints.bytes())
                         .add("wal_hints_used", hints == null ? 0 : hints.used())
+                        .add("wal_hints_contradicted", hints != null && hints.isContradicted() ? 1 : 0)
                         .add(
                                 "wal_old_rows_bytes",
                                 hints == null ? 0 : hints.oldRows().bytes())

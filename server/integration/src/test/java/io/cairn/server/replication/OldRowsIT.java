@@ -297,6 +297,7 @@ final class OldRowsIT {
         List<String> own = onEachKey(replica, "STRLEN K");
         asBacklog(() -> onEachKey(primary, "PEXPIREAT K 9000000000000"), primary, replica);
         assertFalse(keyspace(replica).trustsHints());
+        assertTrue(replica.text("INFO", "health").contains("code=hints_contradicted"));
         assertEquals(0, number(replica, USED));
         assertEquals(own, onEachKey(replica, "STRLEN K"));
         assertClean(replica);

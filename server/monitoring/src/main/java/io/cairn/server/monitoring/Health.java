@@ -375,6 +375,13 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     "Run cairn check-replicas to list the keys. Rewrite them on the primary or resynchronize the replica,"
                             + " then run it again.");
         }
+        if (snapshot.number("wal_hints_contradicted") == 1) {
+            warning(
+                    found,
+                    "hints_contradicted",
+                    "This node has found that its data differs from what the replay hints state, and ignores them.",
+                    "Compare the nodes with cairn check-replicas. A full resync of this node as a replica corrects it.");
+        }
     }
 
     private static void quorum(InfoValues snapshot, List<Problem> found) {
