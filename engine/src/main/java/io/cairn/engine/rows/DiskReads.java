@@ -59,6 +59,8 @@ public final class DiskReads {
         private final ReadFaults.Reader reader = new ReadFaults.Reader();
         private long count;
         private long nanos;
+        private long awaitedCount;
+        private long awaitedNanos;
         private int lookups;
         private long queuedNanos = -1; // when the lookup in progress began, if it is a sample
 
@@ -72,6 +74,22 @@ public final class DiskReads {
         /** Their total duration. */
         public long nanos() {
             return nanos;
+        }
+
+        /** Like {@link #count}, but includes the reads of other threads for which this one has waited. */
+        public long waitedCount() {
+            return count + awaitedCount;
+        }
+
+        /** Like {@link #nanos}, but includes the time for which this thread has waited for those reads. */
+        public long waitedNanos() {
+            return nanos + awaitedNanos;
+        }
+
+        /** Records a wait for the disk reads of another thread. */
+        public void awaited(long reads, long blockedNanos) {
+            awaitedCount += reads;
+            awaitedNanos += blockedNanos;
         }
     }
 

@@ -64,6 +64,7 @@ final class InfoSections {
                 own.server(),
                 figures.clients(fields -> fields.add(
                                 "cluster_connections", busLinks().size())
+                        .add("longest_script_millis", parts.scripts().longestMillis())
                         .add("total_blocking_keys", parts.waiters().keys().size())
                         .add("total_blocking_keys_on_nokey", parts.waiters().keysNoticingLoss())),
                 memory(),
@@ -82,6 +83,7 @@ final class InfoSections {
                                         .map(InfoSections::module)
                                         .toList())),
                 figures.commandStats(),
+                figures.diskStats(),
                 figures.errorStats(),
                 figures.refusals(),
                 figures.latencyStats(() -> configuration.isYes(Directives.LATENCY_TRACKING)

@@ -111,6 +111,7 @@ public final class BatchNeeds {
     void countRowChange(byte[] key, byte[] row) {
         countRow();
         count(ChangeBytes.ofRow(key, row));
+        batch.writtenBytes += (long) key.length + row.length;
         retain(row);
     }
 
@@ -122,6 +123,7 @@ public final class BatchNeeds {
     /** Counts a key that is set or deleted. */
     void countKeyChange(byte[] key, byte @Nullable [] row) {
         count(ChangeBytes.ofKey(key, row));
+        batch.writtenBytes += key.length + (row == null ? 0L : row.length);
         retain(row);
     }
 

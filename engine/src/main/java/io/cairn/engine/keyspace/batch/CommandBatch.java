@@ -67,6 +67,9 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     /** Whether the current unit includes a write command. */
     boolean writing;
 
+    /** The size of all rows that commands have set or deleted, except for changes that were rolled back. */
+    long writtenBytes;
+
     private boolean listsOldRows;
 
     CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunReads dryRun) {

@@ -44,7 +44,8 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
             int allocated,
             long eventCount,
             long changedBytes,
-            long heldBytes) {}
+            long heldBytes,
+            long writtenBytes) {}
 
     private final BatchCommit changes;
     private final List<MetaOverlay.Entry> supplied = new ArrayList<>();
@@ -301,6 +302,11 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         return cycle;
     }
 
+    /** Returns the size of all rows that commands have set or deleted since this object was created. */
+    public long writtenBytes() {
+        return writtenBytes;
+    }
+
     /** Returns the context with the current keyspace and the engine's settings. */
     public EngineContext context() {
         return context;
@@ -402,7 +408,8 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
                 trash.allocated(),
                 events.mark(),
                 needs.changedBytes(),
-                needs.heldBytes());
+                needs.heldBytes(),
+                writtenBytes);
     }
 
     /**
@@ -412,7 +419,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
      *     rolled back
      */
     public void rollback(Mark mark) {
-        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, 0, 0, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0);
+        Mark to = mark.cycle() == cycle ? mark : new Mark(cycle, 0, 0, 0, 0, BatchEffects.Mark.EMPTY, 0, 0, 0, 0, 0);
         if (to.spills() != spill.count()) {
             if (to.spills() > 0 || to.undo() > 0 || to.keyChanges() > 0) {
                 throw new StorageException(
@@ -427,6 +434,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
         trash.rollback(to.allocated());
         events.rollback(to.eventCount());
         needs.rollback(to.changedBytes(), to.heldBytes());
+        writtenBytes = mark.writtenBytes();
     }
 
     /**

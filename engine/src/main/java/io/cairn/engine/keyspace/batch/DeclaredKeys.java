@@ -2,6 +2,7 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.WantedKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,6 +18,7 @@ public final class DeclaredKeys {
     private final DiskStore store;
     private final ParallelReads parallel;
     private final List<WantedKey> cold = new ArrayList<>();
+    private final List<DiskWait> owners = new ArrayList<>(); // of the cold keys
 
     DeclaredKeys(Keyspace keyspace, ParallelReads parallel) {
         this.keyspace = keyspace;
@@ -24,11 +26,12 @@ public final class DeclaredKeys {
         this.parallel = parallel;
     }
 
-    /** Adds a key, and returns it for {@link #isInMemory}. */
-    public WantedKey add(int db, byte[] name, boolean needsValue) {
+    /** Adds a key whose reads are charged to {@code owner}, and returns it for {@link #isInMemory}. */
+    public WantedKey add(int db, byte[] name, boolean needsValue, DiskWait owner) {
         WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
         if (store.isCold(key)) {
             cold.add(key);
+            owners.add(owner);
         }
         return key;
     }
@@ -38,25 +41,36 @@ public final class DeclaredKeys {
         return cold.size();
     }
 
-    /** Loads the keys together on this thread, which takes the least CPU time, but reads one block after another. */
+    /**
+     * Loads the keys together on this thread, which takes the least CPU time, but reads one block after another. RocksDB
+     * does not report the time of each key, so all are charged equally.
+     */
     public void loadTogether() {
-        if (!cold.isEmpty()) {
-            new Prefetch(() -> store.load(cold)).run();
+        if (cold.isEmpty()) {
+            return;
+        }
+        DiskWait all = new DiskWait();
+        all.measure(new Prefetch(() -> store.load(cold))::run);
+        int count = owners.size();
+        for (int i = 0; i < count; i++) {
+            owners.get(i).add(all.reads() * (i + 1) / count - all.reads() * i / count, all.nanos() / count);
         }
     }
 
     /** Loads the keys in parallel. Those in the block cache wake no other thread. */
     public void loadInParallel() {
-        List<Runnable> reads = new ArrayList<>();
-        for (WantedKey key : cold) {
+        SharedWait reads = new SharedWait();
+        for (int i = 0; i < cold.size(); i++) {
+            WantedKey key = cold.get(i);
+            DiskWait owner = owners.get(i);
             new Prefetch(() -> {
                         if (!store.loadWithoutWaiting(key)) {
-                            reads.add(() -> store.load(List.of(key)));
+                            reads.add(owner, () -> store.load(List.of(key)));
                         }
                     })
                     .run();
         }
-        parallel.run(reads);
+        reads.run(parallel::run);
     }
 
     /** Whether memory has all that a command can need of this key. */

@@ -1,7 +1,9 @@
 package io.cairn.engine.keyspace.batch;
 
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
@@ -22,18 +24,20 @@ public final class Prefetch {
     private static final Logger LOG = LoggerFactory.getLogger(Prefetch.class);
 
     private final AtomicReference<@Nullable Runnable> unclaimed;
-    private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+    private final CompletableFuture<Long> diskReads = new CompletableFuture<>();
 
     Prefetch(Runnable reads) {
         unclaimed = new AtomicReference<>(reads);
     }
 
-    /** Performs the reads unless another thread has started them. */
-    void run() {
+    /** Performs the reads, or returns false if another thread has started them. */
+    boolean run() {
         Runnable reads = unclaimed.getAndSet(null);
         if (reads == null) {
-            return;
+            return false;
         }
+        DiskReads.OfThread thread = DiskReads.ofThread();
+        long readsBefore = thread.waitedCount();
         LongConsumer hook = LargeRows.ask(bytes -> {
             throw WouldBlockException.INSTANCE;
         });
@@ -43,18 +47,24 @@ public final class Prefetch {
             LOG.trace("prefetch failed", e);
         } finally {
             LargeRows.ask(hook);
-            done.complete(true);
+            diskReads.complete(thread.waitedCount() - readsBefore);
         }
+        return true;
     }
 
     /** Whether the reads have ended. */
     public boolean isDone() {
-        return done.isDone();
+        return diskReads.isDone();
     }
 
     /** Performs the reads, or waits for the thread that does. */
     public void await() {
-        run();
-        done.join();
+        if (!run()) {
+            long begunNanos = Stopwatch.nanos();
+            long reads = diskReads.join();
+            if (reads > 0) {
+                DiskReads.ofThread().awaited(reads, Stopwatch.nanos() - begunNanos);
+            }
+        }
     }
 }

@@ -3,11 +3,13 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -91,19 +93,32 @@ public final class RowPrefetcher {
         return withRunner(runner -> runner.load(run));
     }
 
+    /** Like {@link #load(DryRun)}, and charges the reads to {@code owner}. */
+    public boolean load(DryRun run, DiskWait owner) {
+        AtomicBoolean isComplete = new AtomicBoolean();
+        owner.measure(() -> isComplete.set(load(run)));
+        return isComplete.get();
+    }
+
     /**
-     * Loads the rows of several commands in parallel, and returns whether each {@link #load} was complete. Commands whose
+     * Loads the rows of several commands in parallel, and returns whether each {@link #load(DryRun)} was complete. Commands whose
      * rows are in memory wake no other thread.
      */
     public boolean loadAll(List<DryRun> runs) {
+        return loadAll(runs, Collections.nCopies(runs.size(), new DiskWait()));
+    }
+
+    /** Like {@link #loadAll(List)}, and {@linkplain SharedWait charges} each command's reads to its owner. */
+    public boolean loadAll(List<DryRun> runs, List<DiskWait> owners) {
         AtomicInteger loaded = new AtomicInteger();
-        List<Runnable> cold = new ArrayList<>();
-        for (DryRun run : runs) {
+        SharedWait cold = new SharedWait();
+        for (int i = 0; i < runs.size(); i++) {
+            DryRun run = runs.get(i);
             if (!withRunner(runner -> runner.isCached(run))) {
-                cold.add(() -> loaded.addAndGet(load(run) ? 1 : 0));
+                cold.add(owners.get(i), () -> loaded.addAndGet(load(run) ? 1 : 0));
             }
         }
-        runInParallel(cold);
+        cold.run(this::runInParallel);
         return loaded.get() == cold.size();
     }
 

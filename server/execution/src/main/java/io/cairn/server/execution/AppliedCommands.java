@@ -2,6 +2,7 @@ package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.HashMap;
@@ -38,7 +39,7 @@ public final class AppliedCommands {
     synchronized void ran(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args, long nanos) {
         CommandTable.Entry counted = entries.get(entry.command().name());
         if (counted != null) { // null if the command is renamed or disabled for clients
-            applied.called(counted.index(), nanos, false);
+            applied.called(counted.index(), CommandCost.of(nanos), false);
         }
         if (counters.isMonitored()) {
             MonitorFeed.report(batch, db, primary.get(), entry, args);

@@ -6,6 +6,7 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.WireSize;
 import io.cairn.server.session.Session;
+import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
@@ -28,37 +29,43 @@ final class CommandRecorder {
     }
 
     /** Records a top-level client command. */
-    void ran(CommandBatch batch, Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
-        busyNanos += nanos;
-        ranWithin(session, entry, args, reply, nanos);
+    void ran(
+            CommandBatch batch,
+            Session session,
+            CommandTable.Entry entry,
+            byte[][] args,
+            Reply reply,
+            CommandCost cost) {
+        busyNanos += cost.runNanos();
+        ranWithin(session, entry, args, reply, cost);
         batch.lookups().countInto(commands);
         note(counters.largeRequests, session, entry, args, WireSize.of(args));
         note(counters.largeReplies, session, entry, args, WireSize.of(reply));
     }
 
-    /** Total execution time of client commands so far. */
+    /** Total execution time of client commands so far, without their waits for the disk. */
     long busyNanos() {
         return busyNanos;
     }
 
     /** Records a command, which may be nested in EXEC or a script. */
-    void ranWithin(Session session, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
+    void ranWithin(Session session, CommandTable.Entry entry, byte[][] args, Reply reply, CommandCost cost) {
         if (reply instanceof Reply.Error error && !error.counted()) {
             counters.error(error.text());
         }
         session.countCommand();
-        commands.called(entry.index(), nanos, reply instanceof Reply.Error);
+        commands.called(entry.index(), cost, reply instanceof Reply.Error);
         if (counters.hotKeys.isOn() && !session.isScript()) { // a script's commands are attributed to the script's keys
-            HotKeysFeed.report(counters, entry, args, reply, nanos);
+            HotKeysFeed.report(counters, entry, args, reply, cost);
         }
         if (counters.readSampler.isOn()) {
             sample(session, entry, args, reply);
         }
         if (counters.latencyEvents.isOn()) {
             String event = entry.is(Flag.FAST) ? LatencyEvents.FAST_COMMAND : LatencyEvents.COMMAND;
-            counters.latencyEvents.add(event, nanos, counters.clock.wallMillis());
+            counters.latencyEvents.add(event, cost.nanos(), counters.clock.wallMillis());
         }
-        note(counters.slowLog, session, entry, args, nanos / 1000);
+        note(counters.slowLog, session, entry, args, cost.nanos() / 1000);
     }
 
     /** Subcommands, such as MEMORY USAGE, and clients with NO-TOUCH inspect keys that need not be hot. */

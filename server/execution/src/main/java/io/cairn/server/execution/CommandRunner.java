@@ -12,6 +12,7 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Reply;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Tracking;
+import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.Counters;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -87,7 +88,8 @@ public final class CommandRunner {
         }
         batch.spillIfLarge();
         batch.needs().requireHeapForRetained();
-        long start = Stopwatch.nanos();
+        CostMeter meter = CostMeter.ofThread();
+        CostMeter.Start start = meter.start(batch, Stopwatch.nanos());
         CommittableBatch.Mark mark = batch.mark();
         boolean isMonitored = counters.isMonitored();
         try {
@@ -101,7 +103,8 @@ public final class CommandRunner {
             }
             batch.release(mark);
             batch.needs().countRetained(session.isScript() ? 0 : reservedBytes(batch, mark, args));
-            accounts.get().ranWithin(session, entry, args, reply, Stopwatch.nanos() - start);
+            accounts.get()
+                    .ranWithin(session, entry, args, reply, meter.endNested(start, batch, Stopwatch.nanos(), args));
             return reply;
         } catch (CommandException e) {
             batch.rollback(mark);
@@ -109,7 +112,8 @@ public final class CommandRunner {
             if (counters.isMonitored()) {
                 MonitorFeed.report(batch, session, entry, args);
             }
-            accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), Stopwatch.nanos() - start);
+            CommandCost cost = meter.endNested(start, batch, Stopwatch.nanos(), args);
+            accounts.get().ranWithin(session, entry, args, Reply.error(e.reply()), cost);
             throw e;
         }
     }

@@ -29,8 +29,11 @@ final class DryRuns {
     /** The rows of a transaction's later commands would evict those of its first ones. */
     private static final int MAX_QUEUED = 4096;
 
+    /** A command of a transaction or script, with its dry run. */
+    record Nested(byte[][] args, DryRun run) {}
+
     /** A command of a script needs rows that are not in memory. */
-    record ScriptMiss(DryRun command) implements Need {}
+    record ScriptMiss(Nested command) implements Need {}
 
     private DryRuns() {}
 
@@ -49,14 +52,14 @@ final class DryRuns {
     }
 
     /** Returns the dry runs of the queued commands, each in the database that is selected at that point. */
-    static List<DryRun> of(int firstDb, Transaction transaction, int databases) {
-        List<DryRun> runs = new ArrayList<>();
+    static List<Nested> of(int firstDb, Transaction transaction, int databases) {
+        List<Nested> runs = new ArrayList<>();
         int db = firstDb;
         for (Transaction.Queued queued : transaction.queue()) {
             db = Transactions.selectedAfter(queued, databases, db);
             DryRun run = of(queued.entry(), db, queued.args());
             if (run != null && runs.size() < MAX_QUEUED) {
-                runs.add(run);
+                runs.add(new Nested(queued.args(), run));
             }
         }
         return runs;

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.WireSize;
+import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.Counters;
 import io.cairn.server.stats.HotKeys;
 import java.util.ArrayList;
@@ -17,13 +18,17 @@ import java.util.List;
 final class HotKeysFeed {
     private HotKeysFeed() {}
 
-    static void report(Counters counters, CommandTable.Entry entry, byte[][] args, Reply reply, long nanos) {
-        HotKeys hot = counters.hotKeys;
+    static void report(Counters counters, CommandTable.Entry entry, byte[][] args, Reply reply, CommandCost cost) {
         List<byte[]> keys = new ArrayList<>();
         entry.command().eachKey(0, args, (key, db) -> keys.add(key));
-        if (!keys.isEmpty()) {
-            int slot = hot.wantsSlots() ? KeySlot.of(keys.get(0)) : 0;
-            hot.add(keys, slot, nanos, WireSize.of(args) + WireSize.of(reply), counters.clock.monotonicMillis());
+        if (keys.isEmpty()) {
+            return;
+        }
+        for (HotKeys hot : counters.hotKeys.all()) {
+            if (hot.isOn()) {
+                int slot = hot.wantsSlots() ? KeySlot.of(keys.get(0)) : 0;
+                hot.add(keys, slot, cost, WireSize.of(args) + WireSize.of(reply), counters.clock.monotonicMillis());
+            }
         }
     }
 }

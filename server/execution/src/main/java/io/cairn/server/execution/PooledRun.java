@@ -6,8 +6,10 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.Need;
 import io.cairn.engine.rows.OutcomeUnknownException;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Failures;
 import io.cairn.server.command.Flag;
@@ -61,6 +63,7 @@ final class PooledRun implements Recipient {
     private final ReplyBuffer replies = new ReplyBuffer(new byte[FIRST_BYTES]);
     private int answered; // number of requests
     private boolean hasStarted;
+    private long queuedNanos; // when the run last began to wait for a thread
 
     private long durablePosition;
     private CompletableFuture<?> invalidated =
@@ -121,6 +124,11 @@ final class PooledRun implements Recipient {
         return requests.get(answered).entry();
     }
 
+    /** Notes that the run begins to wait for a thread. */
+    void queued() {
+        queuedNanos = Stopwatch.nanos();
+    }
+
     /**
      * Runs requests until one needs something that no thread should wait for; that request is rolled back.
      *
@@ -132,6 +140,7 @@ final class PooledRun implements Recipient {
     Need run(Worker worker, boolean isDiskBusy) {
         CommittableBatch batch = worker.batch();
         worker.answersOnly(this);
+        requests.get(answered).waited().queued(Stopwatch.nanos() - queuedNanos);
         try {
             batch.needs().grantHeap(answered == 0 ? heapBytes : 0);
             if (!hasStarted) {
@@ -194,21 +203,30 @@ final class PooledRun implements Recipient {
     }
 
     /** Loads the rows of a request, or of the command at which its script has missed. No keys may be locked. */
-    private void prefetch(Worker worker, Request request, @Nullable DryRun ofScript) {
+    private void prefetch(Worker worker, Request request, DryRuns.@Nullable Nested ofScript) {
         boolean isComplete;
         if (ofScript != null) {
-            isComplete = prefetcher.load(ofScript);
+            DiskWait own = new DiskWait();
+            isComplete = prefetcher.load(ofScript.run(), own);
+            request.waited().addNested(ofScript.args(), own);
         } else if (worker.requirements().isExec(request.entry())) {
-            prefetcher.loadAll(DryRuns.of(
-                    session.db(),
-                    session.transaction(),
-                    worker.batch().context().keyspace().state().databases()));
+            loadTransaction(request, worker.batch().context().keyspace().state().databases());
             isComplete = true;
         } else {
             DryRun run = DryRuns.of(request.entry(), session.db(), request.args());
-            isComplete = run != null && (prefetches == 0 ? load(request) : prefetcher.load(run));
+            DiskWait own = request.waited().disk();
+            isComplete = run != null && (prefetches == 0 ? load(request) : prefetcher.load(run, own));
         }
         prefetches = isComplete ? prefetches + 1 : Integer.MAX_VALUE;
+    }
+
+    private void loadTransaction(Request exec, int databases) {
+        List<DryRuns.Nested> commands = DryRuns.of(session.db(), session.transaction(), databases);
+        List<DiskWait> waits = commands.stream().map(each -> new DiskWait()).toList();
+        prefetcher.loadAll(commands.stream().map(DryRuns.Nested::run).toList(), waits);
+        for (int i = 0; i < commands.size(); i++) {
+            exec.waited().addNested(commands.get(i).args(), waits.get(i));
+        }
     }
 
     private boolean load(Request request) {
@@ -231,6 +249,7 @@ final class PooledRun implements Recipient {
         worker.commit();
         durablePosition = Math.max(durablePosition, worker.takePosition());
         worker.answersOnly(null);
+        worker.resume(null);
         worker.batch().abandon();
         worker.batch().needs().grantHeap(Long.MAX_VALUE);
     }
@@ -252,6 +271,7 @@ final class PooledRun implements Recipient {
     private @Nullable Need tryNext(Worker worker, Request request) {
         CommandTable.Entry entry = request.entry();
         CommittableBatch batch = worker.batch();
+        worker.resume(request.waited());
         long maxBytes = batch.settings().maxHeapBytes();
         if (worker.requirements().runsOnce(session, entry) && batch.needs().givenBytes() < maxBytes) {
             return new BatchNeeds.Heap(maxBytes); // it cannot be retried

@@ -3,16 +3,18 @@ package io.cairn.server.execution;
 import io.cairn.engine.keyspace.batch.DeclaredKeys;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.WantedKey;
 import io.cairn.platform.Switch;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * Loads the rows of a client's consecutive requests, none of which changes the selected database: first the keys that
- * they declare, and then by dry runs whatever else they need.
+ * they declare, and then by dry runs whatever else they need. Each request is charged for its own reads.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -71,8 +73,9 @@ final class RequestLoader {
                         && args.length <= MAX_ARGUMENTS
                         && (!needsValues || command.is(Flag.READONLY)));
         List<WantedKey> own = new ArrayList<>(1);
+        DiskWait owner = request.waited().disk();
         if (areKnown && DryRuns.accessesOnlyKeys(request.entry()) && Switch.DECLARED_KEYS.isOn()) {
-            command.eachKey(db, args, (name, ofDb) -> own.add(keys.add(ofDb, name, needsValues)));
+            command.eachKey(db, args, (name, ofDb) -> own.add(keys.add(ofDb, name, needsValues, owner)));
         }
         return own;
     }
@@ -80,15 +83,19 @@ final class RequestLoader {
     /** Loads what is still missing after {@link #loadKeys}. Returns false if it is too much, or unpredictable. */
     boolean loadRest() {
         List<DryRun> runs = new ArrayList<>();
+        List<DiskWait> owners = new ArrayList<>();
         for (int i = 0; i < requests.size(); i++) {
             Request request = requests.get(i);
             DryRun run = areInMemory(declared.get(i)) ? null : DryRuns.of(request.entry(), db, request.args());
             if (run != null) {
                 runs.add(run);
+                owners.add(request.waited().disk());
             }
         }
         boolean isSequential = isDiskBusy || areFew(runs.size());
-        return isSequential ? runs.stream().allMatch(prefetcher::load) : prefetcher.loadAll(runs);
+        return isSequential
+                ? IntStream.range(0, runs.size()).allMatch(i -> prefetcher.load(runs.get(i), owners.get(i)))
+                : prefetcher.loadAll(runs, owners);
     }
 
     private boolean areInMemory(List<WantedKey> own) {

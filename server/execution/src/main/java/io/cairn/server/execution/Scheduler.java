@@ -89,6 +89,7 @@ public final class Scheduler implements AutoCloseable {
     }
 
     private void schedule(PooledRun run) {
+        run.queued();
         pool.add(lane(run.session(), run.next()), new WorkerPool.Task() {
             @Override
             public void run(Worker worker) {
@@ -119,7 +120,6 @@ public final class Scheduler implements AutoCloseable {
     private void run(Worker worker, PooledRun run) {
         Need missing = null;
         try {
-
             missing = run.run(worker, pool.isDiskBusy());
             if (missing instanceof BlockingBatch blockingBatch) {
                 park(() -> blockingBatch.isOver() || busy.test(blockingBatch.owner()), () -> schedule(run));

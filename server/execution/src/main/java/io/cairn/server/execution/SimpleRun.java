@@ -95,7 +95,7 @@ public final class SimpleRun {
     }
 
     /** Executes and answers the next command. Returns false, without an effect, if it cannot be part of the run. */
-    public boolean tryExecute(CommandTable.Entry entry, byte[][] args) {
+    public boolean tryExecute(CommandTable.Entry entry, byte[][] args, @Nullable RequestWait waited) {
         Session session = client.session();
         if (!isAdmitted(entry)
                 || args.length > BatchNeeds.ROWS_ON_LOOP_MAX
@@ -103,14 +103,16 @@ public final class SimpleRun {
                 || !admission.acceptsArguments(session, entry, args)) {
             return false;
         }
+        CostMeter meter = CostMeter.ofThread();
+        CostMeter.Start start = meter.start(batch, beganNanos);
         Reply reply = worker.runSimple(session, entry, args);
         if (reply == null) {
             return false;
         }
         worker.answer(client, reply, entry.is(Flag.WRITE));
-        long endedNanos = Stopwatch.nanos();
-        worker.recorder().ran(batch, session, entry, args, reply, endedNanos - beganNanos);
-        beganNanos = endedNanos;
+        beganNanos = Stopwatch.nanos();
+        meter.serve(waited);
+        worker.recorder().ran(batch, session, entry, args, reply, meter.end(start, batch, beganNanos));
         return true;
     }
 

@@ -133,6 +133,11 @@ public final class Worker implements Committer {
 
     // ---- execution
 
+    /** Sets what the request that runs next has already waited for, which counts towards its latency. */
+    public void resume(@Nullable RequestWait waited) {
+        CostMeter.ofThread().serve(waited);
+    }
+
     /**
      * Runs a command if it can run now.
      *
@@ -273,7 +278,8 @@ public final class Worker implements Committer {
 
     private Reply runHandler(Session session, CommandTable.Entry entry, byte[][] args) {
         author = isAuthor(session, entry, args) ? session : null;
-        long start = Stopwatch.nanos();
+        CostMeter meter = CostMeter.ofThread();
+        CostMeter.Start start = meter.start(batch, Stopwatch.nanos());
         long cycle = batch.cycle();
         CommittableBatch.Mark mark = batch.mark();
         int eventsBefore = batch.events().size();
@@ -321,6 +327,7 @@ public final class Worker implements Committer {
         } catch (WouldBlockException e) {
             batch.rollback(mark);
             batch.lookups().clear();
+            meter.abort(start);
             session.db(db); // the retry starts from the beginning
             if (ends) {
                 session.login(account);
@@ -351,7 +358,7 @@ public final class Worker implements Committer {
         if (isMonitored) {
             MonitorFeed.report(batch, session, entry, args);
         }
-        accounts.ran(batch, session, entry, args, reply, Stopwatch.nanos() - start);
+        accounts.ran(batch, session, entry, args, reply, meter.end(start, batch, Stopwatch.nanos()));
         return reply;
     }
 

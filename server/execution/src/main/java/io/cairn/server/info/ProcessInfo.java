@@ -2,8 +2,8 @@ package io.cairn.server.info;
 
 import static io.cairn.server.info.InfoValues.decimal;
 
-import io.cairn.server.command.admin.HotKeysCommands;
 import io.cairn.server.script.Scripts;
+import io.cairn.server.stats.HotKeys;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -135,14 +135,15 @@ public final class ProcessInfo {
             long userMicros = Math.min(loopMicros, threadMicros("io-", Beans.THREADS::getThreadUserTime));
             kernelMicros.accumulate(loopMicros - userMicros);
             fields.add("used_cpu_sys_main_thread", micros(kernelMicros.get()))
-                    .add("used_cpu_user_main_thread", micros(userMicros));
+                    .add("used_cpu_user_main_thread", micros(userMicros))
+                    .add("available_cpus", Runtime.getRuntime().availableProcessors());
         });
     }
 
     /** CPU time of this process since startup. */
-    public static HotKeysCommands.CpuTime cpuTime() {
+    public static HotKeys.CpuTime cpuTime() {
         String[] times = statFields();
-        return new HotKeysCommands.CpuTime(millis(times, 13), millis(times, 14));
+        return new HotKeys.CpuTime(millis(times, 13), millis(times, 14));
     }
 
     private static long millis(String[] times, int index) {

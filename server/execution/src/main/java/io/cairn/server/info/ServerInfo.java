@@ -98,7 +98,10 @@ public final class ServerInfo {
     /** Whether HOTKEYS is tracking. */
     public InfoSection hotKeys() {
         return new InfoSection(
-                "Hotkeys", true, fields -> fields.add("hotkeys-tracking-active", counters.hotKeys.isOn() ? 1 : 0));
+                "Hotkeys",
+                true,
+                fields -> fields.add("hotkeys-tracking-active", counters.hotKeys.isSharedOn() ? 1 : 0)
+                        .add("hotkeys_private_sessions", counters.hotKeys.privateSessions()));
     }
 
     /**
@@ -174,6 +177,8 @@ public final class ServerInfo {
                     .add("acl_access_denied_channel", counters.deniedChannels.sum())
                     .add("acl_access_denied_tls_cert", counters.unknownCertificates.sum())
                     .add("evicted_clients", counters.evictedClients.sum())
+                    .add("fsync_waits", counters.fsyncWaits.sum())
+                    .add("fsync_wait_usec", counters.fsyncWaitMicros.sum())
                     .add("replica_ack_waits", counters.replicaAckWaits.sum())
                     .add("replica_ack_wait_usec", counters.replicaAckWaitMicros.sum())
                     .add("replica_ack_disconnections", counters.replicaAckDisconnections.sum())
@@ -188,7 +193,7 @@ public final class ServerInfo {
                     .total("eventloop_duration_sum", loops.micros())
                     .add("instantaneous_eventloop_cycles_per_sec", Math.round(rate.eventLoopCycles()))
                     .add("instantaneous_eventloop_duration_usec", microsPerCycle(loops))
-                    .add("eventloop_duration_cmd_sum", counters.nanos() / 1000)
+                    .add("eventloop_duration_cmd_sum", counters.runNanos() / 1000)
                     .total("expire_cycle_cpu_milliseconds", ProcessInfo.threadMicros("janitor") / 1000)
                     .add("stream_command_errors", counters.streamErrors.sum());
             long noted = tracked(Tracking::count); // a key tracked by two clients counts twice
@@ -230,6 +235,23 @@ public final class ServerInfo {
                                     .add("usec_per_call", decimal(perCall, 2))
                                     .add("rejected_calls", total.rejected())
                                     .add("failed_calls", total.failed()));
+                }
+            }
+        });
+    }
+
+    /** The disk reads and the written rows of each command. Tools parse the lines of Commandstats by position. */
+    public InfoSection diskStats() {
+        return new InfoSection("Diskstats", false, fields -> {
+            for (CommandTable.Entry entry : table.get().all()) {
+                Counters.CommandTotal total = counters.total(entry.index());
+                if (total.calls() > 0) {
+                    fields.add(
+                            "diskstat_" + entry.command().name(),
+                            new InfoValues()
+                                    .add("reads", total.diskReads())
+                                    .add("wait_usec", total.diskNanos() / 1000)
+                                    .add("written_bytes", total.writtenBytes()));
                 }
             }
         });

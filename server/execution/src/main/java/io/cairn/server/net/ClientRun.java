@@ -11,6 +11,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.execution.Completion;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.execution.Request;
+import io.cairn.server.execution.RequestWait;
 import io.cairn.server.execution.Requirements;
 import io.cairn.server.execution.Scheduler;
 import io.cairn.server.execution.SimpleRun;
@@ -236,7 +237,7 @@ final class ClientRun {
                 if (next == null) {
                     return;
                 }
-                admit(next.entry(), next.args());
+                admit(next.entry(), next.args(), next.waited());
                 loop.flushIfLarge(connection);
                 ran += runSimple(RUN_AT_ONCE - ran - 1);
             }
@@ -260,7 +261,10 @@ final class ClientRun {
         int ran = 0;
         CommandTable.Entry last = null;
         try {
-            while (ran < max && next != null && entry != null && simpleRun.tryExecute(entry, next.args())) {
+            while (ran < max
+                    && next != null
+                    && entry != null
+                    && simpleRun.tryExecute(entry, next.args(), next.waited())) {
                 requestQueue.take();
                 ran++;
                 last = entry;
@@ -328,7 +332,7 @@ final class ClientRun {
         return requestQueue.peek();
     }
 
-    private void admit(CommandTable.@Nullable Entry entry, byte[][] args) {
+    private void admit(CommandTable.@Nullable Entry entry, byte[][] args, @Nullable RequestWait waited) {
         Session session = connection.session();
         if (loop.services().admission().needsCommit(worker.batch(), entry)) {
             loop.commit();
@@ -350,7 +354,7 @@ final class ClientRun {
         } else if (answer != null || entry == null) {
             refuse(entry, answer == null ? Reply.SILENT : answer);
         } else {
-            run(entry, args);
+            run(entry, args, waited);
         }
     }
 
@@ -368,7 +372,7 @@ final class ClientRun {
         reply(answer, false);
     }
 
-    private void run(CommandTable.Entry entry, byte[][] args) {
+    private void run(CommandTable.Entry entry, byte[][] args, @Nullable RequestWait waited) {
         Session session = connection.session();
         Need missing = loop.services().pause().hold(worker.batch(), session, entry, args);
         if (missing == null && !wasThrottled && requestQueue.returned() == 0) {
@@ -384,6 +388,7 @@ final class ClientRun {
         Reply reply = null;
         mayReturn = false;
         if (missing == null) {
+            worker.resume(waited);
             reply = worker.run(session, entry, args, List.of());
             missing = worker.need();
             mayReturn =
@@ -393,7 +398,7 @@ final class ClientRun {
             simpleRun.executed(entry, reply);
             answer(entry, reply);
         } else {
-            await(missing, new Request(entry, args));
+            await(missing, Request.of(entry, args, waited));
         }
     }
 
@@ -545,7 +550,7 @@ final class ClientRun {
             if (requirements.mayChange(entry)) {
                 session.wrote();
             }
-            offloaded.add(new Request(entry, args));
+            offloaded.add(Request.of(entry, args, next.waited()));
             requestQueue.take();
         }
     }
@@ -602,7 +607,7 @@ final class ClientRun {
 
     private void putBack(Request request) {
         byte[][] args = request.args();
-        requestQueue.putBack(new ParsedRequest(request.entry(), args, Call.heapBytes(args)));
+        requestQueue.putBack(new ParsedRequest(request.entry(), args, Call.heapBytes(args), request.waited()));
     }
 
     /** Marks the next request as a retry, so that per-request state (ASKING) still applies. */

@@ -116,7 +116,8 @@ final class Loop {
         this.fullPushQueues = fullPushQueues;
         this.traffic = new Traffic(services.counters());
         this.replicaWait = new ReplicaWait(committed(), services.counters(), eventLoop);
-        this.gate = new ReplyGate(services.durability(), services.replicationOrder(), replicaWait, eventLoop);
+        this.gate = new ReplyGate(
+                services.durability(), services.replicationOrder(), replicaWait, services.counters(), eventLoop);
         this.messages = new PushDelivery(this, gate, fullPushQueues);
         this.worker = services.worker(new CommittableBatch(services.context(), false));
         this.toucher = new RequestToucher(services.context());
@@ -174,6 +175,7 @@ final class Loop {
             session.tracking(null);
             session.transaction().close();
             services.sessions().remove(session);
+            services.counters().hotKeys.release(session.id());
             services.clients().closed(session);
         }
     }

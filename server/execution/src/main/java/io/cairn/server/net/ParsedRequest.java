@@ -1,6 +1,7 @@
 package io.cairn.server.net;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.execution.RequestWait;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
@@ -13,8 +14,13 @@ import org.jspecify.annotations.Nullable;
  *
  * @param entry the command, or null if it is unknown
  * @param heapBytes heap used by the arguments
+ * @param waited null unless the request has been put back after a wait
  */
-record ParsedRequest(CommandTable.@Nullable Entry entry, byte[][] args, long heapBytes) {
+record ParsedRequest(
+        CommandTable.@Nullable Entry entry,
+        byte[][] args,
+        long heapBytes,
+        @Nullable RequestWait waited) {
     private static final Set<String> HTTP_COMMANDS = Set.of("post", "host:");
 
     /**

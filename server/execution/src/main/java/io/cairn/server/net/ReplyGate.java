@@ -1,7 +1,9 @@
 package io.cairn.server.net;
 
 import io.cairn.engine.keyspace.ack.Confirmation;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.resp.ReplyBuffer;
+import io.cairn.server.stats.Counters;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -43,10 +45,14 @@ final class ReplyGate {
             Confirmation confirmation,
             ReplyQueue queue,
             Queue<ReplyBuffer.Chunk> chunks,
-            ReplicaWait next)
+            ReplicaWait next,
+            Counters counters,
+            long heldNanos)
             implements Held {
         @Override
         public void send() {
+            counters.fsyncWaits.increment();
+            counters.fsyncWaitMicros.add((Stopwatch.nanos() - heldNanos) / 1000);
             next.send(queue, confirmation, chunks);
             queue.owner().resume();
         }
@@ -72,6 +78,7 @@ final class ReplyGate {
     private final Durability durability;
     private final ReplicationOrder replicationOrder;
     private final ReplicaWait replicaWait;
+    private final Counters counters;
     private final EventLoop eventLoop;
     private final List<ReplyQueue> first = new ArrayList<>();
     private final List<ReplyQueue> dirty = new ArrayList<>();
@@ -81,7 +88,13 @@ final class ReplyGate {
     private boolean walFailed; // the WAL failed, and the waiting clients were disconnected
     private long position;
 
-    ReplyGate(Durability durability, ReplicationOrder replicationOrder, ReplicaWait replicaWait, EventLoop eventLoop) {
+    ReplyGate(
+            Durability durability,
+            ReplicationOrder replicationOrder,
+            ReplicaWait replicaWait,
+            Counters counters,
+            EventLoop eventLoop) {
+        this.counters = counters;
         this.replicationOrder = replicationOrder;
         this.replicaWait = replicaWait;
         this.durability = durability;
@@ -139,7 +152,8 @@ final class ReplyGate {
             ReplyQueue queue = queues.get(i);
             Confirmation confirmation = replicaWait.takeConfirmation(queue);
             if (waits) {
-                held.add(new Replies(position, confirmation, queue, queue.takeOut(), replicaWait));
+                held.add(new Replies(
+                        position, confirmation, queue, queue.takeOut(), replicaWait, counters, Stopwatch.nanos()));
             } else if (!confirmation.isEmpty() || !queue.unconfirmed().isEmpty()) {
                 replicaWait.send(queue, confirmation, queue.takeOut());
             } else {

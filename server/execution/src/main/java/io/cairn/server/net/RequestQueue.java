@@ -167,7 +167,7 @@ final class RequestQueue {
             while (ahead.size() < max && aheadBytes < AHEAD_BYTES) {
                 byte[][] args = decoder.next();
                 if (args != null) {
-                    ParsedRequest request = new ParsedRequest(table.find(args), args, decoder.requestHeapBytes());
+                    ParsedRequest request = new ParsedRequest(table.find(args), args, decoder.requestHeapBytes(), null);
                     aheadBytes += request.heapBytes();
                     ahead.addLast(request);
                 } else if (!open || decoder.excessBytes() > 0 || !nextBlock()) {

@@ -98,7 +98,8 @@ final class ScriptRun {
         return name;
     }
 
-    private long nanos() {
+    /** The time for which it has run; may be called from any thread. */
+    long nanos() {
         return Stopwatch.nanos() - startNanos;
     }
 

@@ -265,6 +265,11 @@ public final class Scripts implements AutoCloseable {
         return running().anyMatch(run -> run.isOf(owner) && run.isLong(busyMillis.getAsLong()));
     }
 
+    /** The time for which the oldest script or function in progress has run, or 0. */
+    public long longestMillis() {
+        return running().mapToLong(ScriptRun::nanos).max().orElse(0) / 1_000_000;
+    }
+
     List<FunctionEngine.Running> runningFunctions() {
         return running()
                 .filter(run -> run.kind() == ScriptRun.Kind.FUNCTION)

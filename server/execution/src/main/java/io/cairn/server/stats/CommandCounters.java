@@ -6,41 +6,51 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Per-thread call counts and times of each command, updated with plain additions and without contention.
+ * Per-thread call counts and costs of each command, updated with plain additions and without contention.
  *
  * <p>Only the owning thread writes. Other threads may read, and {@link #reset} may lose a concurrent update.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class CommandCounters implements KeyLookups.Counter {
-    private final AtomicLongArray calls;
-    private final AtomicLongArray nanos;
-    private final AtomicLongArray failed;
-    private final AtomicLongArray rejected;
+    /** What is counted for each command. */
+    enum Count {
+        CALLS,
+        NANOS,
+        FAILED,
+        REJECTED,
+        DISK_READS,
+        DISK_NANOS,
+        WRITTEN_BYTES
+    }
+
+    private static final int COUNTS = Count.values().length;
+
+    private final AtomicLongArray counts; // those of one command are adjacent
     private final AtomicReferenceArray<LatencyHistogram> latencies;
     private final AtomicLongArray lookups = new AtomicLongArray(2);
 
     CommandCounters(int commands) {
-        calls = new AtomicLongArray(commands);
-        nanos = new AtomicLongArray(commands);
-        failed = new AtomicLongArray(commands);
-        rejected = new AtomicLongArray(commands);
+        counts = new AtomicLongArray(commands * COUNTS);
         latencies = new AtomicReferenceArray<>(commands);
     }
 
     /** Counts a call of the command with index {@code command}. */
-    public void called(int command, long tookNanos, boolean withError) {
-        add(calls, command, 1);
-        add(nanos, command, tookNanos);
+    public void called(int command, CommandCost cost, boolean withError) {
+        add(command, Count.CALLS, 1);
+        add(command, Count.NANOS, cost.nanos());
+        add(command, Count.DISK_READS, cost.diskReads());
+        add(command, Count.DISK_NANOS, cost.diskNanos());
+        add(command, Count.WRITTEN_BYTES, cost.writtenBytes());
         if (withError) {
-            add(failed, command, 1);
+            add(command, Count.FAILED, 1);
         }
         LatencyHistogram latency = latencies.getPlain(command);
         if (latency == null) {
             latency = new LatencyHistogram();
             latencies.set(command, latency);
         }
-        latency.add(tookNanos);
+        latency.add(cost.nanos());
     }
 
     @Override
@@ -51,48 +61,33 @@ public final class CommandCounters implements KeyLookups.Counter {
 
     /** Counts a call that was rejected before execution. */
     public void refused(int command) {
-        add(rejected, command, 1);
+        add(command, Count.REJECTED, 1);
     }
 
     /** Counts the failure of a call that was already counted. */
     public void failedLater(int command) {
-        add(failed, command, 1);
+        add(command, Count.FAILED, 1);
+    }
+
+    private void add(int command, Count count, long more) {
+        add(counts, command * COUNTS + count.ordinal(), more);
     }
 
     private static void add(AtomicLongArray counts, int index, long more) {
         counts.setPlain(index, counts.getPlain(index) + more);
     }
 
-    long calls() {
+    long of(int command, Count count) {
+        return counts.getOpaque(command * COUNTS + count.ordinal());
+    }
+
+    /** The sum over all commands. */
+    long sum(Count count) {
         long sum = 0;
-        for (int i = 0; i < calls.length(); i++) {
-            sum += calls.getOpaque(i);
+        for (int i = count.ordinal(); i < counts.length(); i += COUNTS) {
+            sum += counts.getOpaque(i);
         }
         return sum;
-    }
-
-    long nanos() {
-        long sum = 0;
-        for (int i = 0; i < nanos.length(); i++) {
-            sum += nanos.getOpaque(i);
-        }
-        return sum;
-    }
-
-    long calls(int command) {
-        return calls.getOpaque(command);
-    }
-
-    long nanos(int command) {
-        return nanos.getOpaque(command);
-    }
-
-    long failed(int command) {
-        return failed.getOpaque(command);
-    }
-
-    long rejected(int command) {
-        return rejected.getOpaque(command);
     }
 
     long hits() {
@@ -120,11 +115,10 @@ public final class CommandCounters implements KeyLookups.Counter {
     void reset() {
         lookups.setOpaque(0, 0);
         lookups.setOpaque(1, 0);
-        for (int i = 0; i < calls.length(); i++) {
-            calls.setOpaque(i, 0);
-            nanos.setOpaque(i, 0);
-            failed.setOpaque(i, 0);
-            rejected.setOpaque(i, 0);
+        for (int i = 0; i < counts.length(); i++) {
+            counts.setOpaque(i, 0);
+        }
+        for (int i = 0; i < latencies.length(); i++) {
             latencies.set(i, null);
         }
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.stats;
 
 import io.cairn.platform.time.Clock;
+import io.cairn.server.stats.CommandCounters.Count;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -49,6 +50,12 @@ public final class Counters {
 
     /** Clients evicted because clients exceeded their total heap limit. */
     public final LongAdder evictedClients = new LongAdder();
+
+    /** Times that output was sent after waiting for a sync of the WAL. The replies of one batch to one client count once. */
+    public final LongAdder fsyncWaits = new LongAdder();
+
+    /** Total duration of {@link #fsyncWaits}. */
+    public final LongAdder fsyncWaitMicros = new LongAdder();
 
     /** Clients whose output currently waits for replicas. */
     public final LongAdder clientsWaitingForReplicas = new LongAdder();
@@ -108,7 +115,7 @@ public final class Counters {
     public final CommandLog largeReplies = new CommandLog();
 
     /** The statistics for HOTKEYS. */
-    public final HotKeys hotKeys = new HotKeys();
+    public final HotKeySessions hotKeys = new HotKeySessions();
 
     /** The reads with which replicas warm their caches. */
     public final ReadSampler readSampler = new ReadSampler();
@@ -164,8 +171,9 @@ public final class Counters {
         return ioThreads.stream().mapToLong(thread -> thread.writes().sum()).sum();
     }
 
-    /** The totals of one command. */
-    public record CommandTotal(long calls, long nanos, long failed, long rejected) {}
+    /** The totals of one command. {@code nanos} includes {@code diskNanos}. */
+    public record CommandTotal(
+            long calls, long nanos, long failed, long rejected, long diskReads, long diskNanos, long writtenBytes) {}
 
     /** Registers the counters of a new thread for the given number of commands. */
     public CommandCounters newThread(int commands) {
@@ -176,17 +184,30 @@ public final class Counters {
 
     /** Sums for the command with that index. */
     public CommandTotal total(int command) {
-        long calls = 0;
-        long nanos = 0;
-        long failed = 0;
-        long rejected = 0;
-        for (CommandCounters counters : perThread) {
-            calls += counters.calls(command);
-            nanos += counters.nanos(command);
-            failed += counters.failed(command);
-            rejected += counters.rejected(command);
+        return new CommandTotal(
+                sum(command, Count.CALLS),
+                sum(command, Count.NANOS),
+                sum(command, Count.FAILED),
+                sum(command, Count.REJECTED),
+                sum(command, Count.DISK_READS),
+                sum(command, Count.DISK_NANOS),
+                sum(command, Count.WRITTEN_BYTES));
+    }
+
+    private long sum(int command, Count count) {
+        long sum = 0;
+        for (CommandCounters thread : perThread) {
+            sum += thread.of(command, count);
         }
-        return new CommandTotal(calls, nanos, failed, rejected);
+        return sum;
+    }
+
+    private long sum(Count count) {
+        long sum = 0;
+        for (CommandCounters thread : perThread) {
+            sum += thread.sum(count);
+        }
+        return sum;
     }
 
     /** The latency histogram of the command with the given index. */
@@ -218,18 +239,19 @@ public final class Counters {
         return perThread.stream().mapToLong(CommandCounters::misses).sum();
     }
 
-    /** Total execution time of all commands. */
+    /** Total latency of all commands. */
     public long nanos() {
-        return perThread.stream().mapToLong(CommandCounters::nanos).sum();
+        return sum(Count.NANOS);
+    }
+
+    /** Total execution time of all commands, without their waits for the disk. */
+    public long runNanos() {
+        return Math.max(0, sum(Count.NANOS) - sum(Count.DISK_NANOS));
     }
 
     /** Calls of all commands. */
     public long calls() {
-        long calls = 0;
-        for (CommandCounters thread : perThread) {
-            calls += thread.calls();
-        }
-        return calls;
+        return sum(Count.CALLS);
     }
 
     /** Bytes received from clients and the primary. */
@@ -277,6 +299,8 @@ public final class Counters {
                 outputLimitDisconnections,
                 queryLimitDisconnections,
                 evictedClients,
+                fsyncWaits,
+                fsyncWaitMicros,
                 replicaAckWaits,
                 replicaAckWaitMicros,
                 replicaAckDisconnections,

@@ -1,34 +1,62 @@
 package io.cairn.server.stats;
 
-import java.nio.ByteBuffer;
+import io.cairn.server.stats.KeyTotals.Total;
+import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
-import java.util.Comparator;
-import java.util.HashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the keys with the most command time and the most network traffic, for HOTKEYS. A multi-key command is divided
+ * One tracking session of HOTKEYS, which finds the keys and the prefixes that cost most. A multi-key command is divided
  * equally among its keys.
  *
  * <p>Only the keys with the highest totals so far are kept, so the totals are too low for keys that are about as hot as
- * thousands of others.
+ * thousands of others. Their prefixes still count them.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class HotKeys {
+    private static final int MAX_PREFIXES = 1024;
+
+    /** A cost by which keys are ranked, in nanoseconds or bytes. */
+    public enum Metric {
+        CPU,
+        NET,
+        DISK,
+        WRITE;
+
+        /** Whether Redis has it too. */
+        public boolean isOfRedis() {
+            return this == CPU || this == NET;
+        }
+
+        private long of(CommandCost cost, long netBytes) {
+            return switch (this) {
+                case CPU -> cost.runNanos();
+                case NET -> netBytes;
+                case DISK -> cost.diskNanos();
+                case WRITE -> cost.writtenBytes();
+            };
+        }
+    }
+
+    /** CPU time of this process, in milliseconds. */
+    public record CpuTime(long user, long system) {}
+
     /** The metrics to collect and the duration of tracking. */
     public record Request(
-            boolean time,
-            boolean traffic,
+            Set<Metric> metrics,
             int max,
             long millis,
             int sampleRatio,
-            @Nullable BitSet slots) {}
+            @Nullable BitSet slots,
+            CpuTime atStart) {}
 
-    /** The collected results. */
+    /** The collected results. Prefixes are tracked only with a metric that Redis does not have. */
     public record Result(
             Request request,
             boolean isActive,
@@ -37,8 +65,8 @@ public final class HotKeys {
             Sum all,
             Sum selected,
             Sum sampled,
-            List<Key> byTime,
-            List<Key> byTraffic) {}
+            Map<Metric, List<Total>> keys,
+            Map<Metric, List<Total>> prefixes) {}
 
     /** Totals over the commands that have keys. */
     public record Sum(long nanos, long bytes) {
@@ -49,21 +77,20 @@ public final class HotKeys {
         }
     }
 
-    /** A key and its total in nanoseconds or bytes. */
-    public record Key(byte[] name, long amount) {}
-
+    private final int maxKeys;
+    private final Map<Metric, KeyTotals> keys = new EnumMap<>(Metric.class);
+    private final Map<Metric, PrefixTree> prefixes = new EnumMap<>(Metric.class);
     private @Nullable Request request;
     private long startMillis;
     private long endMillis;
     private Sum all = Sum.ZERO;
     private Sum selected = Sum.ZERO;
     private Sum sampled = Sum.ZERO;
-    private Top byTime = new Top();
-    private Top byTraffic = new Top();
     private volatile boolean isOn;
 
-    /** Creates an inactive tracker. */
-    public HotKeys() {}
+    HotKeys(int maxKeys) {
+        this.maxKeys = maxKeys;
+    }
 
     /** Whether tracking is active. Call {@link #add} only while it is. */
     public boolean isOn() {
@@ -78,6 +105,14 @@ public final class HotKeys {
         }
         reset();
         request = wanted;
+        boolean hasPrefixes = !wanted.metrics().stream().allMatch(Metric::isOfRedis);
+        for (Metric metric : wanted.metrics()) {
+            keys.put(
+                    metric, new KeyTotals(maxKeys / Math.max(2, wanted.metrics().size())));
+            if (hasPrefixes) {
+                prefixes.put(metric, new PrefixTree(PrefixTree.SEPARATORS, PrefixTree.DEPTH, MAX_PREFIXES));
+            }
+        }
         startMillis = nowMillis;
         isOn = true;
         return true;
@@ -108,8 +143,8 @@ public final class HotKeys {
         all = Sum.ZERO;
         selected = Sum.ZERO;
         sampled = Sum.ZERO;
-        byTime = new Top();
-        byTraffic = new Top();
+        keys.clear();
+        prefixes.clear();
     }
 
     /** Stops tracking if its duration has elapsed. */
@@ -124,15 +159,16 @@ public final class HotKeys {
     /**
      * Counts a command.
      *
-     * @param keys at least one key
+     * @param names at least one key
      * @param slot slot of the first key, or 0 if tracking is not restricted to slots
      */
-    public synchronized void add(List<byte[]> keys, int slot, long nanos, long bytes, long nowMillis) {
+    public synchronized void add(List<byte[]> names, int slot, CommandCost cost, long bytes, long nowMillis) {
         endAt(nowMillis);
         Request running = request;
         if (!isOn || running == null) {
             return;
         }
+        long nanos = cost.runNanos();
         all = all.plus(nanos, bytes);
         if (running.slots() != null && !running.slots().get(slot)) {
             return;
@@ -141,15 +177,19 @@ public final class HotKeys {
         if (running.sampleRatio() > 1 && ThreadLocalRandom.current().nextInt(running.sampleRatio()) > 0) {
             return;
         }
-        sampled = sampled.plus(nanos, bytes / keys.size() * keys.size());
-        for (byte[] key : keys) {
-            if (running.time()) {
-                byTime.add(key, nanos / keys.size());
+        sampled = sampled.plus(nanos, bytes / names.size() * names.size());
+        keys.forEach((metric, totals) -> {
+            long amount = metric.of(cost, bytes) / names.size();
+            PrefixTree tree = prefixes.get(metric);
+            if (amount > 0 || metric.isOfRedis()) {
+                for (byte[] name : names) {
+                    totals.add(name, amount);
+                    if (tree != null) {
+                        tree.add(name, amount);
+                    }
+                }
             }
-            if (running.traffic()) {
-                byTraffic.add(key, bytes / keys.size());
-            }
-        }
+        });
     }
 
     /** Whether tracking is restricted to certain slots. */
@@ -161,53 +201,22 @@ public final class HotKeys {
     public synchronized @Nullable Result result(long nowMillis) {
         endAt(nowMillis);
         Request asked = request;
-        return asked == null
-                ? null
-                : new Result(
-                        asked,
-                        isOn,
-                        startMillis,
-                        (isOn ? nowMillis : endMillis) - startMillis,
-                        all,
-                        selected,
-                        sampled,
-                        byTime.first(asked.max()),
-                        byTraffic.first(asked.max()));
+        if (asked == null) {
+            return null;
+        }
+        Map<Metric, List<Total>> byKey = new EnumMap<>(Metric.class);
+        keys.forEach((metric, totals) -> byKey.put(metric, totals.highest(asked.max())));
+        Map<Metric, List<Total>> byPrefix = new EnumMap<>(Metric.class);
+        prefixes.forEach((metric, tree) -> byPrefix.put(metric, highest(tree, asked.max())));
+        long millis = (isOn ? nowMillis : endMillis) - startMillis;
+        return new Result(asked, isOn, startMillis, millis, all, selected, sampled, byKey, byPrefix);
     }
 
-    /** Totals per key. When there are too many keys, the lower half is dropped. */
-    private static final class Top {
-        private static final int MAX_KEYS = 1 << 13;
-        private static final long MAX_BYTES = 1 << 22;
-
-        private final Map<ByteBuffer, Long> amounts = new HashMap<>();
-        private long bytes;
-
-        void add(byte[] key, long amount) {
-            if (amounts.merge(ByteBuffer.wrap(key), amount, Long::sum) == amount) {
-                bytes += key.length;
-                if (amounts.size() > MAX_KEYS || bytes > MAX_BYTES) {
-                    prune();
-                }
-            }
-        }
-
-        private void prune() {
-            List<Key> kept = first(amounts.size() / 2);
-            amounts.clear();
-            bytes = 0;
-            for (Key key : kept) {
-                amounts.put(ByteBuffer.wrap(key.name()), key.amount());
-                bytes += key.name().length;
-            }
-        }
-
-        List<Key> first(int max) {
-            return amounts.entrySet().stream()
-                    .map(entry -> new Key(entry.getKey().array(), entry.getValue()))
-                    .sorted(Comparator.comparingLong(Key::amount).reversed())
-                    .limit(max)
-                    .toList();
-        }
+    private static List<Total> highest(PrefixTree tree, int count) {
+        return tree.patterns().entrySet().stream()
+                .map(entry -> new Total(entry.getKey().getBytes(StandardCharsets.ISO_8859_1), entry.getValue()))
+                .sorted(Total.HIGHEST_FIRST)
+                .limit(count)
+                .toList();
     }
 }

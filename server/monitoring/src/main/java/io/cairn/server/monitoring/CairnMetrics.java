@@ -70,6 +70,11 @@ final class CairnMetrics {
         durations(latencies, commandSeconds);
         replication();
         caches();
+        snapshot.groups("diskstat_").forEach((command, disk) -> {
+            add("cairn_command_disk_reads_total", disk.number("reads"), "cmd", command);
+            add("cairn_command_disk_wait_seconds_total", disk.number("wait_usec") / 1e6, "cmd", command);
+            add("cairn_command_written_bytes_total", disk.number("written_bytes"), "cmd", command);
+        });
         waiting();
         snapshot.groups("tls_cert_").forEach((use, certificate) -> {
             add("cairn_certificate_expiry_timestamp_seconds", certificate.number("expires_at"), "certificate", use);

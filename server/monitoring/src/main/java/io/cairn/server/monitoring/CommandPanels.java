@@ -1,5 +1,6 @@
 package io.cairn.server.monitoring;
 
+import static io.cairn.server.monitoring.Units.bytes;
 import static io.cairn.server.monitoring.Units.duration;
 import static io.cairn.server.monitoring.Units.number;
 import static io.cairn.server.monitoring.Units.time;
@@ -47,7 +48,7 @@ final class CommandPanels {
             page.element("p", "No command has been called.");
             return;
         }
-        page.table("Command", "Calls", "Total time", "p50", "p99", "Errors");
+        page.table("Command", "Calls", "Total time", "p50", "p99", "Disk reads", "Disk wait", "Written", "Errors");
         for (Usage usage : used) {
             Counters.CommandTotal total = usage.total();
             LatencyHistogram latency = counters.latency(usage.entry().index());
@@ -57,10 +58,14 @@ final class CommandPanels {
                     duration(total.nanos() / 1e6),
                     percentile(latency, 50),
                     percentile(latency, 99),
+                    number(total.diskReads()),
+                    duration(total.diskNanos() / 1e6),
+                    bytes(total.writtenBytes()),
                     number(total.failed() + total.rejected()));
         }
         page.endTable();
-        page.element("p", "Commands and errors are counted since startup or CONFIG RESETSTAT.");
+        page.element(
+                "p", "Commands and errors are counted since startup or CONFIG RESETSTAT. Times include the disk wait.");
     }
 
     private static String percentile(LatencyHistogram latency, double percent) {

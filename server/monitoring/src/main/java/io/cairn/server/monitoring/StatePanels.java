@@ -106,7 +106,6 @@ final class StatePanels {
 
     /** Adds the state of min-replicas-to-ack on a primary. */
     private void quorum() {
-        long waits = snapshot.number("replica_ack_waits");
         page.table("Synchronous replication", "");
         page.row(
                 "Replicas that count",
@@ -120,11 +119,13 @@ final class StatePanels {
         page.row("Not yet committed", bytes(snapshot.number("uncommitted_bytes")));
         page.row("Throttled for apply lag", duration((double) snapshot.number("apply_throttled_millis")));
         page.row("Waiting clients", number(snapshot.number("clients_waiting_for_replicas")));
-        page.row(
-                "Mean wait",
-                waits == 0 ? Units.NONE : duration(snapshot.number("replica_ack_wait_usec") / 1000.0 / waits));
+        page.row("Mean wait", mean(snapshot.number("replica_ack_wait_usec"), snapshot.number("replica_ack_waits")));
         page.row("Connections closed with a write in doubt", number(snapshot.number("replica_ack_disconnections")));
         page.endTable();
+    }
+
+    private static String mean(long micros, long count) {
+        return count == 0 ? Units.NONE : duration(micros / 1000.0 / count);
     }
 
     private void memory() {
@@ -162,9 +163,15 @@ final class StatePanels {
         if (snapshot.number("wal_enabled") == 1) {
             page.row("WAL", bytes(snapshot.number("aof_current_size")));
             page.row("Oldest WAL record", span(snapshot.number("repl_backlog_seconds")) + " ago");
+            page.row("Mean wait for fsync", mean(snapshot.number("fsync_wait_usec"), snapshot.number("fsync_waits")));
         }
         if (snapshot.number("rows_durable") == 1) {
             page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
+            long reads = snapshot.number("rows_disk_reads");
+            page.row("Disk reads", number(reads));
+            page.row("Mean read latency", mean(snapshot.number("rows_disk_read_micros"), reads));
+            page.row("Compaction debt", snapshot.number("rows_compaction_debt_percent") + " %");
+            page.row("Writers throttled for", duration(snapshot.number("rows_stall_micros") / 1000.0));
             page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
             page.row("Reclaimable (estimate)", bytes(snapshot.number("rows_reclaimable_bytes")));
             page.row(

@@ -8,6 +8,7 @@ import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.info.InfoValues;
+import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.List;
@@ -252,7 +253,7 @@ class MetricsReportingTest {
 
     private static void call(CommandCounters thread, int times, long nanos) {
         for (int i = 0; i < times; i++) {
-            thread.called(0, nanos, false);
+            thread.called(0, CommandCost.of(nanos), false);
         }
     }
 

@@ -12,6 +12,7 @@ import io.cairn.server.rdb.report.Report;
 import io.cairn.server.rdb.report.ReportPage;
 import io.cairn.server.rdb.report.ReportText;
 import io.cairn.server.rdb.report.Survey;
+import io.cairn.server.stats.PrefixTree;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
@@ -86,13 +87,13 @@ final class ReportCommand implements Callable<Integer> {
             names = "--separators",
             paramLabel = "CHARACTERS",
             description = "The characters that divide a key name into segments. Default: a colon")
-    private String separators = ":";
+    private String separators = PrefixTree.SEPARATORS;
 
     @Option(
             names = "--depth",
             paramLabel = "COUNT",
             description = "The number of segments in the longest prefix. Default: 4")
-    private int depth = 4;
+    private int depth = PrefixTree.DEPTH;
 
     @Option(
             names = "--top",

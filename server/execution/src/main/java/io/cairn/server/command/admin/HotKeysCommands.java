@@ -12,16 +12,24 @@ import io.cairn.server.command.Handler;
 import io.cairn.server.command.Help;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
+import io.cairn.server.session.Session;
+import io.cairn.server.stats.HotKeySessions;
 import io.cairn.server.stats.HotKeys;
+import io.cairn.server.stats.HotKeys.CpuTime;
+import io.cairn.server.stats.HotKeys.Metric;
+import io.cairn.server.stats.KeyTotals;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HOTKEYS: reports the keys that cost the most time or traffic.
+ * HOTKEYS: reports the keys that cost the most CPU time, traffic, disk waits or written bytes.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -29,17 +37,13 @@ public final class HotKeysCommands {
     private static final int MAX_KEYS = 64;
     private static final long MAX_SECONDS = 1_000_000;
 
-    private final HotKeys keys;
+    private final HotKeySessions sessions;
     private final IntPredicate hasSlot;
     private final Supplier<CpuTime> cpuTime;
-    private volatile CpuTime atStart = new CpuTime(0, 0);
-
-    /** CPU time of this process, in milliseconds. */
-    public record CpuTime(long user, long system) {}
 
     /** Creates the command; {@code hasSlot} tests whether this cluster node owns a slot. */
-    public HotKeysCommands(HotKeys keys, IntPredicate hasSlot, Supplier<CpuTime> cpuTime) {
-        this.keys = keys;
+    public HotKeysCommands(HotKeySessions sessions, IntPredicate hasSlot, Supplier<CpuTime> cpuTime) {
+        this.sessions = sessions;
         this.hasSlot = hasSlot;
         this.cpuTime = cpuTime;
     }
@@ -55,10 +59,12 @@ public final class HotKeysCommands {
                 .sub(Help.of(
                         "hotkeys",
                         "server",
-                        "START METRICS <count> [CPU] [NET] [COUNT <k>] [DURATION <seconds>] [SAMPLE <ratio>]"
-                                + " [SLOTS <count> <slot> ...]",
+                        "START METRICS <count> [CPU] [NET] [DISK] [WRITE] [COUNT <k>] [DURATION <seconds>]"
+                                + " [SAMPLE <ratio>] [SLOTS <count> <slot> ...] [PRIVATE]",
                         "    Start tracking command time (CPU) and traffic (NET) per key. Report <k> keys (default: 10),",
                         "    sample one in <ratio> commands, and optionally track only the given cluster slots.",
+                        "    DISK tracks waits for the disk and WRITE the bytes of written rows. Both add totals by prefix.",
+                        "    A PRIVATE session belongs to this connection, until RESET or its end.",
                         "STOP",
                         "    Stop tracking. GET still returns the results.",
                         "GET",
@@ -82,8 +88,8 @@ public final class HotKeysCommands {
     private final class Options {
         private final Call call;
         private int at = 4;
-        private boolean time;
-        private boolean traffic;
+        private final Set<Metric> metrics = EnumSet.noneOf(Metric.class);
+        private boolean isPrivate;
 
         Options(Call call) {
             this.call = call;
@@ -99,6 +105,11 @@ public final class HotKeysCommands {
             int ratio = 1;
             BitSet slots = null;
             while (at < call.count()) {
+                if (call.is(at, "private")) {
+                    isPrivate = true;
+                    at++;
+                    continue;
+                }
                 if (at + 1 == call.count()) {
                     throw CommandException.syntax();
                 }
@@ -117,7 +128,7 @@ public final class HotKeysCommands {
                 }
                 at += 2;
             }
-            return new HotKeys.Request(time, traffic, max, seconds * 1000, ratio, slots);
+            return new HotKeys.Request(metrics, max, seconds * 1000, ratio, slots, cpuTime.get());
         }
 
         private long number(int index, long greatest, String refusal) {
@@ -128,24 +139,34 @@ public final class HotKeysCommands {
             return number;
         }
 
+        /** A call without DISK and WRITE gets the errors of Redis. */
         private void metrics() {
-            long count = number(3, 2, "METRICS count must be > 0 and <= 2");
-            int found = 0;
-            for (; at < call.count() && (call.is(at, "cpu") || call.is(at, "net")); at++) {
-                boolean isTime = call.is(at, "cpu");
-                if (isTime ? time : traffic) {
-                    throw error("METRICS " + (isTime ? "CPU" : "NET") + " defined more than once!");
-                }
-                time |= isTime;
-                traffic |= !isTime;
-                found++;
+            List<Metric> named = new ArrayList<>();
+            for (Metric metric = metricAt(at); metric != null; metric = metricAt(++at)) {
+                named.add(metric);
             }
-            if (found == 0) {
+            int max = named.stream().allMatch(Metric::isOfRedis) ? 2 : Metric.values().length;
+            long count = number(3, max, "METRICS count must be > 0 and <= " + max);
+            for (Metric metric : named) {
+                if (!metrics.add(metric)) {
+                    throw error("METRICS " + metric + " defined more than once!");
+                }
+            }
+            if (named.isEmpty()) {
                 throw error("METRICS no valid metrics passed. Supported: CPU|NET");
             }
-            if (found != count) {
+            if (named.size() != count) {
                 throw error("METRICS count does not match number of metric types provided");
             }
+        }
+
+        private @Nullable Metric metricAt(int index) {
+            for (Metric metric : Metric.values()) {
+                if (index < call.count() && call.is(index, metric.name().toLowerCase(Locale.ROOT))) {
+                    return metric;
+                }
+            }
+            return null;
         }
 
         private BitSet slots(int index) {
@@ -175,29 +196,37 @@ public final class HotKeysCommands {
     }
 
     private Reply start(Call call) {
-        HotKeys.Request request = new Options(call).parse();
-        if (!keys.start(request, call.batch().clock().monotonicMillis())) {
+        Options options = new Options(call);
+        HotKeys.Request request = options.parse();
+        if (options.isPrivate && !sessions.claim(Session.of(call).id())) {
+            throw error("too many private hotkey tracking sessions, the limit is " + HotKeySessions.MAX_PRIVATE);
+        }
+        if (!session(call).start(request, call.batch().clock().monotonicMillis())) {
             throw error("hotkey tracking session already in progress");
         }
-        atStart = cpuTime.get();
         return Reply.OK;
+    }
+
+    private HotKeys session(Call call) {
+        return sessions.of(Session.of(call).id());
     }
 
     // ---- STOP, RESET, GET
 
     private Reply stop(Call call) {
-        return keys.stop(call.batch().clock().monotonicMillis()) ? Reply.OK : Reply.NULL;
+        return session(call).stop(call.batch().clock().monotonicMillis()) ? Reply.OK : Reply.NULL;
     }
 
     private Reply reset(Call call) {
-        if (!keys.clear(call.batch().clock().monotonicMillis())) {
+        if (!session(call).clear(call.batch().clock().monotonicMillis())) {
             throw error("hotkey tracking session in progress, stop tracking first");
         }
+        sessions.release(Session.of(call).id());
         return Reply.OK;
     }
 
     private Reply get(Call call) {
-        HotKeys.Result result = keys.result(call.batch().clock().monotonicMillis());
+        HotKeys.Result result = session(call).result(call.batch().clock().monotonicMillis());
         if (result == null) {
             return Reply.NULL;
         }
@@ -234,32 +263,40 @@ public final class HotKeysCommands {
         addField(fields, "net-bytes-all-commands-all-slots", result.all().bytes());
         addField(fields, "collection-start-time-unix-ms", call.batch().clock().toWallMillis(result.startMillis()));
         addField(fields, "collection-duration-ms", result.millis());
-        if (request.time()) {
+        if (request.metrics().contains(Metric.CPU)) {
             CpuTime now = cpuTime.get();
-            addField(fields, "total-cpu-time-user-ms", now.user() - atStart.user());
-            addField(fields, "total-cpu-time-sys-ms", now.system() - atStart.system());
+            addField(
+                    fields,
+                    "total-cpu-time-user-ms",
+                    now.user() - request.atStart().user());
+            addField(
+                    fields,
+                    "total-cpu-time-sys-ms",
+                    now.system() - request.atStart().system());
         }
-        if (request.traffic()) {
+        if (request.metrics().contains(Metric.NET)) {
             addField(fields, "total-net-bytes", result.sampled().bytes());
         }
-        if (request.time()) {
-            fields.add(Reply.bulk("by-cpu-time-us"));
-            fields.add(named(result.byTime(), 1000));
-        }
-        if (request.traffic()) {
-            fields.add(Reply.bulk("by-net-bytes"));
-            fields.add(named(result.byTraffic(), 1));
-        }
+        result.keys().forEach((metric, totals) -> addTotals(fields, "by-", metric, totals));
+        result.prefixes().forEach((metric, totals) -> addTotals(fields, "prefixes-by-", metric, totals));
         return Reply.array(List.of(new Reply.Pairs(fields)));
     }
 
-    private static Reply named(List<HotKeys.Key> keys, long unit) {
+    private static void addTotals(List<Reply> fields, String list, Metric metric, List<KeyTotals.Total> totals) {
+        String measure = switch (metric) {
+            case CPU -> "cpu-time-us";
+            case NET -> "net-bytes";
+            case DISK -> "disk-wait-us";
+            case WRITE -> "written-bytes";
+        };
+        long unit = metric == Metric.CPU || metric == Metric.DISK ? 1000 : 1;
         List<Reply> pairs = new ArrayList<>();
-        for (HotKeys.Key key : keys) {
-            pairs.add(Reply.bulk(key.name()));
-            pairs.add(Reply.integer(key.amount() / unit));
+        for (KeyTotals.Total total : totals) {
+            pairs.add(Reply.bulk(total.name()));
+            pairs.add(Reply.integer(total.amount() / unit));
         }
-        return Reply.array(pairs);
+        fields.add(Reply.bulk(list + measure));
+        fields.add(Reply.array(pairs));
     }
 
     /** Formats slots as ranges; a single slot is a list with one element. */

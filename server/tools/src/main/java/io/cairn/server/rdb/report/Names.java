@@ -4,8 +4,12 @@ import io.cairn.snapshot.digest.KeyText;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 
-/** Formats the names of keys for a report. */
-final class Names {
+/**
+ * Formats the names of keys for a report.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class Names {
     private static final int MAX_BYTES = 128;
 
     /** Excludes backslashes, invisible characters, and the replacement for bytes that are not UTF-8. */
@@ -14,7 +18,7 @@ final class Names {
     private Names() {}
 
     /** Returns a short name in UTF-8 as it is, and any other with {@code \xNN} for the bytes that are not ASCII. */
-    static String text(byte[] name) {
+    public static String text(byte[] name) {
         if (name.length > MAX_BYTES) {
             return KeyText.of(name);
         }

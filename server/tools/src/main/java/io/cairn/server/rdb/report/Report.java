@@ -1,5 +1,6 @@
 package io.cairn.server.rdb.report;
 
+import io.cairn.server.stats.PrefixTree.Prefix;
 import java.util.List;
 
 /**
@@ -51,14 +52,6 @@ public record Report(
 
     /** The keys of one type. */
     public record Type(String type, long keys, long bytes) {}
-
-    /**
-     * The keys whose names begin with some segments.
-     *
-     * @param maxUncountedBytes by how much {@code bytes} may be too low, because there were too many prefixes to track
-     * @param prefixes the largest of the longer prefixes
-     */
-    record Prefix(String prefix, long keys, long bytes, long maxUncountedBytes, List<Prefix> prefixes) {}
 
     record LargeKey(int db, String key, String type, long elements, long bytes) {}
 

@@ -2,6 +2,7 @@ package io.cairn.server.rdb.report;
 
 import io.cairn.server.Printable;
 import io.cairn.server.rdb.report.Treemap.Box;
+import io.cairn.server.stats.PrefixTree.Prefix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -87,16 +88,15 @@ public final class ReportPage {
     }
 
     /** Draws prefixes into an area that stands for {@code bytes}, and a box for the keys that they leave. */
-    private void boxes(List<Report.Prefix> prefixes, long bytes, Box area, int level, int parentHue) {
-        List<Long> sizes =
-                new ArrayList<>(prefixes.stream().map(Report.Prefix::bytes).toList());
+    private void boxes(List<Prefix> prefixes, long bytes, Box area, int level, int parentHue) {
+        List<Long> sizes = new ArrayList<>(prefixes.stream().map(Prefix::bytes).toList());
         long rest = bytes - sizes.stream().mapToLong(Long::longValue).sum();
         if (rest > 0) {
             sizes.add(rest);
         }
         List<Box> boxes = Treemap.divide(area, sizes);
         for (int i = 0; i < prefixes.size(); i++) {
-            Report.Prefix prefix = Section.longest(prefixes.get(i));
+            Prefix prefix = Section.longest(prefixes.get(i));
             Box box = boxes.get(i);
             int hue = level == 0 ? (parentHue + i * HUE_STEP) % 360 : parentHue;
             String details = Section.size(prefix.bytes()) + ", " + Section.number(prefix.keys())

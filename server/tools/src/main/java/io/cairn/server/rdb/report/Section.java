@@ -1,5 +1,6 @@
 package io.cairn.server.rdb.report;
 
+import io.cairn.server.stats.PrefixTree.Prefix;
 import io.cairn.server.tool.Console;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,11 +104,10 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
                         : ", and " + size(graphBytes) + " of memory beyond memory-budget for vector graphs");
     }
 
-    private static void addPrefixes(
-            Report report, List<Report.Prefix> prefixes, String indent, List<List<String>> rows) {
-        for (Report.Prefix prefix : prefixes) {
+    private static void addPrefixes(Report report, List<Prefix> prefixes, String indent, List<List<String>> rows) {
+        for (Prefix prefix : prefixes) {
             if ((indent.isEmpty() && prefix.maxUncountedBytes() == 0) || prefix.bytes() >= MIN_SHARE * report.bytes()) {
-                Report.Prefix shown = longest(prefix);
+                Prefix shown = longest(prefix);
                 String bound = shown.maxUncountedBytes() > 0 ? "at least " : "";
                 rows.add(List.of(
                         indent + shown.prefix(),
@@ -120,7 +120,7 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
     }
 
     /** Returns the longest prefix that has the same keys. */
-    static Report.Prefix longest(Report.Prefix prefix) {
+    static Prefix longest(Prefix prefix) {
         boolean isExtended =
                 !prefix.prefixes().isEmpty() && prefix.prefixes().get(0).keys() == prefix.keys();
         return isExtended ? longest(prefix.prefixes().get(0)) : prefix;

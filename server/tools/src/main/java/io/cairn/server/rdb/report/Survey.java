@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.sizing.DryLoad;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.stats.PrefixTree;
 import io.cairn.snapshot.rdb.RdbEvents;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -247,7 +248,7 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
                         indexBytes,
                         byIndex.stream().mapToLong(Report.Index::graphBytes).sum()),
                 byType,
-                prefixes.largest(top),
+                prefixes.largest(top, Names::text),
                 largest.stream()
                         .sorted(Comparator.comparingLong(Report.LargeKey::bytes).reversed())
                         .toList(),

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.rdb.report.Treemap.Box;
+import io.cairn.server.stats.PrefixTree;
+import io.cairn.server.stats.PrefixTree.Prefix;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -13,7 +15,7 @@ final class PrefixTreeTest {
     private static String longestPrefix(byte[] name) {
         PrefixTree tree = new PrefixTree(":/", 3, 100);
         tree.add(name, 1);
-        return Section.longest(tree.largest(1).get(0)).prefix();
+        return Section.longest(tree.largest(1, Names::text).get(0)).prefix();
     }
 
     @Test
@@ -56,9 +58,9 @@ final class PrefixTreeTest {
             }
             assertTrue(tree.size() <= 1000);
         }
-        Report.Prefix early = tree.largest(2).get(0);
-        Report.Prefix late = tree.largest(2).get(1);
-        assertEquals(new Report.Prefix("early:", 100_000, 10_000_000, 0, early.prefixes()), early);
+        Prefix early = tree.largest(2, Names::text).get(0);
+        Prefix late = tree.largest(2, Names::text).get(1);
+        assertEquals(new Prefix("early:", 100_000, 10_000_000, 0, early.prefixes()), early);
         assertEquals("late:", late.prefix());
         assertTrue(late.bytes() <= lateBytes && late.bytes() + late.maxUncountedBytes() >= lateBytes, late::toString);
         assertTrue(late.bytes() > 0.9 * lateBytes, late::toString);

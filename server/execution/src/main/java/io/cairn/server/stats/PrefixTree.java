@@ -1,4 +1,4 @@
-package io.cairn.server.rdb.report;
+package io.cairn.server.stats;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.LongStream;
 
@@ -20,10 +21,22 @@ import java.util.stream.LongStream;
  * <p>When there are too many prefixes, the smaller half is forgotten, as in lossy counting. Their keys still count for
  * the shorter prefixes. One that returns starts from 0, and knows how many bytes it may have lost. That amount protects it
  * the next time, so a large prefix is found however its keys are spread over the input.
+ *
+ * <p><i>Confined to one thread at a time.</i>
  */
-final class PrefixTree {
+public final class PrefixTree {
+    /** The separators, unless the user chooses others. */
+    public static final String SEPARATORS = ":";
+
+    /** The number of segments in the longest prefix, unless the user chooses another. */
+    public static final int DEPTH = 4;
+
+    /** A prefix with the longer ones that begin with it. It may have up to {@code maxUncountedBytes} more. */
+    public record Prefix(String prefix, long keys, long bytes, long maxUncountedBytes, List<Prefix> prefixes) {}
+
     private static final int MAX_SEGMENT_BYTES = 64;
     private static final int MIN_HEX_ID_BYTES = 8;
+    private static final double MIN_PATTERN_SHARE = 0.01;
 
     /** Longer than a segment is shown, so that an ID that begins there is seen in full. */
     private static final int MAX_SEARCHED_BYTES = 4 * MAX_SEGMENT_BYTES;
@@ -61,19 +74,18 @@ final class PrefixTree {
     private int nodes;
 
     /** @param separators ASCII characters */
-    PrefixTree(String separators, int depth, int maxNodes) {
+    public PrefixTree(String separators, int depth, int maxNodes) {
         separators.chars().forEach(separator -> isSeparator[separator] = true);
         this.depth = depth;
         this.maxNodes = maxNodes;
     }
 
-    void add(byte[] name, long bytes) {
+    /** Counts a key. Any amount can take the place of its size. */
+    public void add(byte[] name, long bytes) {
         Node node = root;
+        node.bytes += bytes;
         for (int level = 0, from = 0; level < depth && from < name.length; level++) {
-            int to = from;
-            while (to < name.length && !isSeparator[name[to] & 0xFF]) {
-                to++;
-            }
+            int to = endOfSegment(name, from);
             Node parent = node;
             node = parent.children.computeIfAbsent(segment(name, from, to), unused -> {
                 nodes++;
@@ -86,6 +98,14 @@ final class PrefixTree {
         if (nodes > maxNodes) {
             forgetSmallerHalf();
         }
+    }
+
+    private int endOfSegment(byte[] name, int from) {
+        int to = from;
+        while (to < name.length && !isSeparator[name[to] & 0xFF]) {
+            to++;
+        }
+        return to;
     }
 
     /** Returns a segment with its separator, in ISO 8859-1. */
@@ -159,26 +179,78 @@ final class PrefixTree {
     }
 
     /** The number of prefixes in memory. */
-    int size() {
+    public int size() {
         return nodes;
     }
 
-    /** Returns the {@code count} largest prefixes of one segment, each with as many longer ones, and so on. */
-    List<Report.Prefix> largest(int count) {
-        return largest(root, "", count);
+    /**
+     * Returns the {@code count} largest prefixes of one segment, each with as many longer ones, and so on.
+     *
+     * @param text formats a segment
+     */
+    public List<Prefix> largest(int count, Function<byte[], String> text) {
+        return largest(root, "", count, text);
     }
 
-    private static List<Report.Prefix> largest(Node node, String path, int count) {
+    private static List<Prefix> largest(Node node, String path, int count, Function<byte[], String> text) {
         List<Map.Entry<String, Node>> children = new ArrayList<>(node.children.entrySet());
         children.sort(Comparator.comparingLong((Map.Entry<String, Node> entry) -> -entry.getValue().bytes)
                 .thenComparing(Map.Entry::getKey));
-        List<Report.Prefix> prefixes = new ArrayList<>();
+        List<Prefix> prefixes = new ArrayList<>();
         for (Map.Entry<String, Node> entry : children.subList(0, Math.min(count, children.size()))) {
             Node child = entry.getValue();
-            String prefix = path + Names.text(entry.getKey().getBytes(StandardCharsets.ISO_8859_1));
-            prefixes.add(new Report.Prefix(
-                    prefix, child.keys, child.bytes, child.uncountedBytes, largest(child, prefix, count)));
+            String prefix = path + text.apply(entry.getKey().getBytes(StandardCharsets.ISO_8859_1));
+            prefixes.add(new Prefix(
+                    prefix, child.keys, child.bytes, child.uncountedBytes, largest(child, prefix, count, text)));
         }
         return prefixes;
+    }
+
+    /**
+     * Divides all bytes among patterns in ISO 8859-1, such as {@code user:*:cart}. A key counts for the longest of its
+     * prefixes that has a hundredth of all bytes, so {@code user:*} can stand for the remaining keys of {@code user:}.
+     */
+    public Map<String, Long> patterns() {
+        Map<String, Long> patterns = new HashMap<>();
+        divide(root, "", patterns);
+        return patterns;
+    }
+
+    private void divide(Node node, String path, Map<String, Long> patterns) {
+        long rest = node.bytes;
+        for (Map.Entry<String, Node> child : node.children.entrySet()) {
+            if (hasOwnPattern(child.getValue())) {
+                divide(child.getValue(), path + child.getKey(), patterns);
+                rest -= child.getValue().bytes;
+            }
+        }
+        if (rest > 0) {
+            patterns.merge(pattern(path), rest, Long::sum);
+        }
+    }
+
+    /** Returns the one of the {@link #patterns} for which a key counts. */
+    public String patternOf(byte[] name) {
+        StringBuilder path = new StringBuilder();
+        Node node = root;
+        for (int from = 0; from < name.length; ) {
+            int to = endOfSegment(name, from);
+            String segment = segment(name, from, to);
+            node = node.children.get(segment);
+            if (node == null || !hasOwnPattern(node)) {
+                break;
+            }
+            path.append(segment);
+            from = to + 1;
+        }
+        return pattern(path.toString());
+    }
+
+    private boolean hasOwnPattern(Node node) {
+        return node.bytes >= MIN_PATTERN_SHARE * root.bytes;
+    }
+
+    private String pattern(String path) {
+        return path.isEmpty() || isSeparator[path.charAt(path.length() - 1)] ? path + "*" : path;
     }
 }
