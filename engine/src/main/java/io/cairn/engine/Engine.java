@@ -5,6 +5,7 @@ import io.cairn.engine.directory.AccessSource;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.DirectoryUsage;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
@@ -39,6 +40,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
+import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -252,6 +254,11 @@ public final class Engine implements Closeable {
     /** Returns the options that the engine was opened with. */
     public EngineOptions options() {
         return options;
+    }
+
+    /** Measures the files of the data directory, including the RDB file with the given name. */
+    public Map<DirectoryUsage.Part, Long> directoryUsage(String rdbFile) throws IOException {
+        return DirectoryUsage.of(data, active.generation().name(), rdbFile);
     }
 
     /**

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ReadMode;
@@ -38,10 +39,12 @@ import io.cairn.engine.rows.rocks.RocksDirectory;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksSpill;
 import io.cairn.engine.rows.rocks.RocksWriter;
+import io.cairn.engine.rows.rocks.SpaceSampler;
 import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.engine.rows.rocks.StateCopy;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.platform.BootId;
+import io.cairn.platform.time.Stopwatch;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -600,6 +603,11 @@ public final class RocksRowStore implements DiskStore {
                 throw e;
             }
         }
+    }
+
+    @Override
+    public @Nullable FileSample sampleFiles(int draws, long maxNanos) {
+        return new SpaceSampler(database, buffer, directory, Stopwatch.nanos() + maxNanos).sample(draws);
     }
 
     @Override

@@ -1,12 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.NewerRows;
-import io.cairn.engine.rows.ReadMode;
-import io.cairn.engine.rows.RowChanges;
-import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowRange;
-import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.rocks.BlobSamples.Blob;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
@@ -15,11 +10,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.TableProperties;
 
@@ -38,9 +31,6 @@ public final class GarbageSampler {
 
     /** The first byte of a reference to a blob. The file number, the offset and the stored size follow as varints. */
     private static final byte BLOB_REFERENCE = 1;
-
-    /** The length of a current row that is in a blob file. */
-    private static final int IN_BLOB = Integer.MAX_VALUE;
 
     private final RocksDatabase database;
     private final WriteBuffer buffer;
@@ -65,7 +55,7 @@ public final class GarbageSampler {
         Sample sample = new Sample(family, files, file);
         if (file.deletions() == 0
                 && sample.newer.isEmpty()
-                && sample.dropped.isEmpty()
+                && !sample.currentRows.hasDroppedRanges()
                 && !buffer.hasRows(family)
                 && files.isCurrent(database, family)) {
             return Garbage.NONE;
@@ -111,9 +101,8 @@ public final class GarbageSampler {
     private final class Sample {
         final Family family;
         final Sst file;
-        final boolean hasBlobs;
         final List<Sst> newer;
-        final List<RowRange> dropped;
+        final CurrentRows currentRows;
         double bytes;
         double shrunkBytes;
 
@@ -125,12 +114,11 @@ public final class GarbageSampler {
         Sample(Family family, FamilyFiles files, Sst file) {
             this.family = family;
             this.file = file;
-            this.hasBlobs = database.blobBytes(family) > 0;
             this.newer = files.files().stream()
                     .takeWhile(other -> !other.name().equals(file.name()))
                     .filter(other -> other.overlaps(file.firstKey(), file.lastKey()))
                     .toList();
-            this.dropped = buffer.dropped(family);
+            this.currentRows = new CurrentRows(database, buffer, family);
         }
 
         void addRows(SstRows rows, int count) throws RocksDBException, IOException {
@@ -150,19 +138,17 @@ public final class GarbageSampler {
         }
 
         private void addRow(SstIndex.Block block, @Nullable Row stored, double weight) throws RocksDBException {
-            Row current = stored == null ? null : current(stored.key());
+            Row current = stored == null ? null : currentRows.of(stored.key());
             if (stored == null || current == null) {
                 add(stored == null ? block.limit() : stored.key(), weight, 0);
-            } else if (current.valueBytes() != IN_BLOB
-                    && (current.valueBytes() != stored.valueBytes()
-                            || !Arrays.equals(current.prefix(), stored.prefix()))) {
+            } else if (!CurrentRows.isSame(stored, current)) {
                 double keyBytes = stored.key().length;
                 add(stored.key(), weight, (keyBytes + current.valueBytes()) / (keyBytes + stored.valueBytes()));
             }
         }
 
         void addBlobs(SstRows rows, int count) throws RocksDBException {
-            List<Blob> all = hasBlobs ? blobs.within(file) : List.of();
+            List<Blob> all = currentRows.hasBlobs() ? blobs.within(file) : List.of();
             int sampled = Math.min(count, all.size());
             for (long at : StratifiedSample.offsets(all.size(), sampled, random)) {
                 Blob blob = all.get((int) at);
@@ -176,8 +162,8 @@ public final class GarbageSampler {
 
         private void addBlob(byte[] key, Reference stored, double weight) throws RocksDBException {
             double storedBytes = (double) Math.max(1, stored.bytes);
-            Row current = current(key);
-            if (current == null || current.valueBytes() != IN_BLOB) {
+            Row current = currentRows.of(key);
+            if (current == null || current.valueBytes() != CurrentRows.IN_BLOB) {
                 add(key, weight, current == null ? 0 : current.valueBytes() / storedBytes);
                 return;
             }
@@ -201,41 +187,5 @@ public final class GarbageSampler {
             shrunkBytes += weight * Math.max(0, 1 - ratio);
             range = RowRange.including(range, family, key);
         }
-
-        /** Returns the row that a key has now, or null if it has none. */
-        private @Nullable Row current(byte[] key) throws RocksDBException {
-            if (dropped.stream().anyMatch(each -> each.contains(key))) {
-                return null;
-            }
-            try (NewerRows buffered = buffer.pin(family)) {
-                byte[] value = buffered.find(key);
-                if (value != null) {
-                    return value == RowChanges.DELETED ? null : row(key, value, value.length);
-                }
-            }
-            if (hasBlobs) {
-                return storedUnlessBlob(key);
-            }
-            try (ReadOptions once = new ReadOptions().setFillCache(false)) {
-                byte[] prefix = RocksDatabase.BUFFERS.get().value;
-                int length = database.db().get(database.handle(family), once, key, prefix);
-                return length < 0 ? null : row(key, prefix, length);
-            }
-        }
-
-        /** A seek to the end of a range caches the blocks of the key but reads no value. Only a blob then needs the disk. */
-        private @Nullable Row storedUnlessBlob(byte[] key) {
-            try (RowCursor before = database.cursor(family, EMPTY, key, ReadMode.DISK)) {
-                before.seek(key);
-                byte[] value = database.get(family, key, ReadMode.MEMORY);
-                return value == null ? null : row(key, value, value.length);
-            } catch (WouldBlockException e) {
-                return new Row(key, IN_BLOB, EMPTY);
-            }
-        }
-    }
-
-    private static Row row(byte[] key, byte[] value, int length) {
-        return new Row(key, length, Arrays.copyOf(value, Math.min(length, SstRows.PREFIX_BYTES)));
     }
 }

@@ -2,7 +2,9 @@ package io.cairn.engine.rows.rocks;
 
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Options;
@@ -22,9 +24,15 @@ final class SstRows implements AutoCloseable {
     static final int PREFIX_BYTES = RocksDatabase.VALUE_BUFFER_BYTES;
 
     private static final int MAX_SKIPPED_TOMBSTONES = 16;
+    private static final int MAX_TOMBSTONES_PER_BLOCK = 2048;
 
     /** A row with the beginning of its value. The value of a row in a blob file is the reference to that file. */
-    record Row(byte[] key, int valueBytes, byte[] prefix) {}
+    record Row(byte[] key, int valueBytes, byte[] prefix) {
+        /** About the size in a block before compression. */
+        long rawBytes() {
+            return (long) key.length + Long.BYTES + valueBytes;
+        }
+    }
 
     private final Options options =
             new Options().setTableFormatConfig(new BlockBasedTableConfig().setNoBlockCache(true));
@@ -54,11 +62,8 @@ final class SstRows implements AutoCloseable {
         try (SstFileReaderIterator rows = reader.newIterator(reads)) {
             long left = bytesBack;
             for (rows.seekForPrev(key); rows.isValid(); rows.prev()) {
-                ByteBuffer value = RocksDatabase.BUFFERS.get().directValue.clear();
-                int length = rows.value(value);
-                found = new Row(rows.key(), length, new byte[Math.min(length, PREFIX_BYTES)]);
-                value.get(0, found.prefix);
-                left -= (long) found.key.length + Long.BYTES + length;
+                found = row(rows);
+                left -= found.rawBytes();
                 if (left < 0) {
                     break;
                 }
@@ -71,6 +76,31 @@ final class SstRows implements AutoCloseable {
             }
             throw e;
         }
+    }
+
+    /** Returns the rows between two inclusive bounds, up to the first run of more tombstones than a block can hold. */
+    List<Row> between(byte[] first, byte[] last) throws RocksDBException {
+        List<Row> found = new ArrayList<>();
+        try (ReadOptions ofBlock = new ReadOptions().setMaxSkippableInternalKeys(MAX_TOMBSTONES_PER_BLOCK);
+                SstFileReaderIterator rows = reader.newIterator(ofBlock)) {
+            for (rows.seek(first); rows.isValid() && Arrays.compareUnsigned(rows.key(), last) <= 0; rows.next()) {
+                found.add(row(rows));
+            }
+            rows.status();
+        } catch (RocksDBException e) {
+            if (!RocksFailures.isIncomplete(e)) {
+                throw e;
+            }
+        }
+        return found;
+    }
+
+    private static Row row(SstFileReaderIterator rows) {
+        ByteBuffer value = RocksDatabase.BUFFERS.get().directValue.clear();
+        int length = rows.value(value);
+        Row row = new Row(rows.key(), length, new byte[Math.min(length, PREFIX_BYTES)]);
+        value.get(0, row.prefix);
+        return row;
     }
 
     /** Returns the row of a key, or null if the file has none. */

@@ -72,6 +72,7 @@ final class CommandTableIT {
                         || name.matches("group(\\|.*)?")
                         || name.equals("quorum")
                         || name.equals("compact")
+                        || name.equals("spacesample")
                         || name.equals("repair")
                         || name.equals("saverole")
                         || name.equals("scrub")

@@ -1,0 +1,138 @@
+package io.cairn.server;
+
+import static io.cairn.server.command.Reply.addField;
+
+import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.sizing.SpaceSample;
+import io.cairn.platform.time.Stopwatch;
+import io.cairn.server.command.Call;
+import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
+import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Flag;
+import io.cairn.server.command.Reply;
+import io.cairn.server.config.Directives;
+import io.cairn.server.session.Session;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * The SPACESAMPLE command, which returns a weighted sample of the keys and the sizes of the node's other files.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class SpaceSampleCommand {
+    private static final long DEFAULT_SECONDS = 7;
+    private static final long MAX_SECONDS = 3600;
+
+    /** The sample covers only files, so the memtables are flushed if they are larger than this share of them. */
+    private static final double MAX_UNFLUSHED_SHARE = 0.02;
+
+    private static final byte[][] SCAN = {"scan".getBytes(StandardCharsets.US_ASCII), {'0'}};
+
+    private final Components parts;
+    private final Engine engine;
+
+    /** Only one sample is taken at a time, because role changes need the same few threads. */
+    private final AtomicBoolean isInProgress = new AtomicBoolean();
+
+    private SpaceSampleCommand(Components parts) {
+        this.parts = parts;
+        this.engine = parts.engine();
+    }
+
+    static Command of(Components parts) {
+        return Command.of("spacesample", -1, new SpaceSampleCommand(parts)::run)
+                .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE, Flag.OFF_LOOP)
+                .group("server")
+                .build();
+    }
+
+    private Reply run(Call call) {
+        long seconds = seconds(call);
+        requireScan(Session.of(call));
+        Keyspace keyspace = engine.keyspace();
+        if (!(keyspace.store() instanceof DiskStore store)) {
+            throw new CommandException("ERR SPACESAMPLE requires engine rocksdb");
+        }
+        if (!isInProgress.compareAndSet(false, true)) {
+            throw new CommandException("ERR another SPACESAMPLE is in progress");
+        }
+        try {
+            return sample(keyspace, store, seconds);
+        } catch (IOException e) {
+            throw new CommandException("ERR cannot measure the data directory: " + e);
+        } finally {
+            isInProgress.set(false);
+        }
+    }
+
+    private static long seconds(Call call) {
+        if (call.count() == 1) {
+            return DEFAULT_SECONDS;
+        }
+        if (call.count() != 3 || !call.is(1, "duration")) {
+            throw CommandException.syntax();
+        }
+        long seconds = call.integer(2);
+        if (seconds < 1 || seconds > MAX_SECONDS) {
+            throw new CommandException("ERR DURATION must be between 1 and " + MAX_SECONDS);
+        }
+        return seconds;
+    }
+
+    /** ACL rules that were written before this command existed must not let more users see the names of keys. */
+    private void requireScan(Session session) {
+        CommandTable.Entry scan = parts.table().get().all().stream()
+                .filter(entry -> entry.command().name().equals("scan"))
+                .findFirst()
+                .orElse(null);
+        if (scan == null || session.denies(scan, SCAN) != null) {
+            throw new CommandException("NOPERM SPACESAMPLE returns key names, and needs the permission to run SCAN");
+        }
+    }
+
+    private Reply sample(Keyspace keyspace, DiskStore store, long seconds) throws IOException {
+        long begunNanos = Stopwatch.nanos();
+        long unflushedBytes = store.memoryStats().getOrDefault("memtable_bytes", 0L);
+        if (unflushedBytes > MAX_UNFLUSHED_SHARE * store.fileBytes()
+                && engine.context().writeError() == null) {
+            store.flush();
+        }
+        long maxNanos = TimeUnit.SECONDS.toNanos(seconds);
+        long leftNanos = Math.max(maxNanos / 2, maxNanos - (Stopwatch.nanos() - begunNanos));
+        SpaceSample sample = SpaceSample.take(store, keyspace.state(), leftNanos);
+        if (sample == null) {
+            throw new CommandException("ERR the disk is too slow for a sample within " + seconds + " seconds");
+        }
+        List<Reply> fields = new ArrayList<>();
+        addField(fields, "keys", keyspace.state().allKeys());
+        addField(fields, "garbage-bytes", sample.garbageBytes());
+        addField(fields, "unexplained-bytes", sample.unexplainedBytes());
+        engine.directoryUsage(parts.configuration().text(Directives.DBFILENAME))
+                .forEach((part, bytes) ->
+                        addField(fields, part.name().toLowerCase(Locale.ROOT).replace('_', '-') + "-bytes", bytes));
+        addField(
+                fields,
+                "sample",
+                Reply.array(
+                        sample.shares().stream().map(SpaceSampleCommand::share).toList()));
+        return new Reply.Pairs(fields);
+    }
+
+    private static Reply share(SpaceSample.Share share) {
+        return Reply.array(List.of(
+                Reply.bulk(share.name()),
+                Reply.bulk(share.type().typeName()),
+                Reply.integer(share.draws()),
+                Reply.real(share.bytes()),
+                Reply.real(share.keys())));
+    }
+}
