@@ -105,7 +105,7 @@ launch() {
 
 # launch_from JAR PROGRAM ARGS...: a short-lived JVM prints the commands that start the program; see LaunchTool.
 launch_from() {
-    local jar=$1 program=$2 terminal='' commands
+    local jar=$1 program=$2 terminal='' screen='' commands
     shift 2
     newest_home java || die "no Java >= 17 found (JAVA_HOME, /usr/lib/jvm, PATH); $(install_hint openjdk-17-jre-headless openjdk)"
     JAVA=$NEWEST_HOME/bin/java
@@ -117,14 +117,15 @@ launch_from() {
     # The C library would translate the system's errors, which appear in the log and in replies.
     export LANGUAGE=C
     [ -t 2 ] && terminal=yes
+    [ -t 1 ] && [ "${TERM:-dumb}" != dumb ] && screen=yes
     commands=$(
         for name in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do # these are meant for the program
             export "CAIRN_SAVED_$name=${!name:-}"
             unset "$name"
         done
         exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xms8m -Xlog:disable -XX:+DisplayVMOutputToStderr \
-            "-Dcairn.program=$program" "-Dcairn.root=$CAIRN_ROOT" "-Dcairn.terminal=$terminal" "-Djava.library.path=$NATIVE" \
-            -cp "$jar" io.cairn.server.launch.LaunchTool "$@"
+            "-Dcairn.program=$program" "-Dcairn.root=$CAIRN_ROOT" "-Dcairn.terminal=$terminal" "-Dcairn.screen=$screen" \
+            "-Djava.library.path=$NATIVE" -cp "$jar" io.cairn.server.launch.LaunchTool "$@"
     ) || exit
     eval "$commands"
 }

@@ -131,7 +131,7 @@ public final class LaunchTool {
 
     private String tool(String main, int count, BitSet hidden) {
         options.addAll(jvm.opens());
-        for (String name : List.of("cairn.root", "cairn.terminal")) {
+        for (String name : List.of("cairn.root", "cairn.terminal", "cairn.screen")) {
             if (!System.getProperty(name, "").isEmpty()) {
                 options.add("-D" + name + "=" + System.getProperty(name));
             }

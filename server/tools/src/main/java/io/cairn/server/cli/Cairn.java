@@ -19,6 +19,7 @@ import io.cairn.server.status.StatusCommand;
 import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
+import io.cairn.server.top.TopCommand;
 import io.cairn.server.trial.ClusterCommand;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -86,6 +87,7 @@ public final class Cairn {
         List<CommandLine> all = new ArrayList<>();
         all.add(ServerCommand.command());
         all.add(new CommandLine(new StatusCommand(console)));
+        all.add(new CommandLine(new TopCommand(console)));
         all.add(ConfigCommand.commands(console));
         all.add(new CommandLine(new CheckCommand(console)));
         all.add(new CommandLine(new CheckReplicasCommand(console)));
