@@ -76,7 +76,7 @@ public final class DiskReads {
             return nanos;
         }
 
-        /** Like {@link #count}, but includes the reads of other threads for which this one has waited. */
+        /** Like {@link #count}, but includes the steps of cursors, and the reads of other threads for which this one has waited. */
         public long waitedCount() {
             return count + awaitedCount;
         }
@@ -86,7 +86,7 @@ public final class DiskReads {
             return nanos + awaitedNanos;
         }
 
-        /** Records a wait for the disk reads of another thread. */
+        /** Records a wait for disk reads that {@link #count} does not include. */
         public void awaited(long reads, long blockedNanos) {
             awaitedCount += reads;
             awaitedNanos += blockedNanos;
@@ -201,6 +201,13 @@ public final class DiskReads {
             if (queuedBefore >= 0 && tookNanos >= MIN_DISK_NANOS) {
                 sample(tookNanos - (RunQueue.waitedNanos() - queuedBefore));
             }
+        }
+    }
+
+    /** Records a step of a cursor as a wait of the calling thread, if it was long enough to have read a block. */
+    public static void stepped(long tookNanos) {
+        if (tookNanos >= MIN_DISK_NANOS) {
+            ofThread().awaited(1, tookNanos);
         }
     }
 

@@ -10,6 +10,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.sizing.VersionOwners.Owner;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
@@ -44,7 +45,7 @@ public final class SpaceSample {
      * @param name the beginning of its name
      * @param draws the number of draws on which {@code bytes} rests
      * @param bytes the disk space that it represents
-     * @param keys the number of keys that it represents; 0 unless its meta row was drawn
+     * @param keys the number of keys that it represents; 0 unless its complete meta row was drawn
      */
     public record Share(byte[] name, ValueType type, int draws, double bytes, double keys) {}
 
@@ -87,7 +88,7 @@ public final class SpaceSample {
             if (row.family().hasNamespace()) {
                 add(MetaKey.namespace(row.key()), MetaKey.name(row.key()), row.header(), row);
             } else if (row.family() == Family.EXPIRES) {
-                addExpiry(row);
+                addExpiry(row, deadlineNanos);
             } else {
                 versions.merge(
                         ByteBuffer.wrap(row.key()).getLong(),
@@ -100,7 +101,11 @@ public final class SpaceSample {
         addCollections(versions, owners);
     }
 
-    private void addExpiry(FileSample.Row row) {
+    private void addExpiry(FileSample.Row row, long deadlineNanos) {
+        if (Stopwatch.nanos() - deadlineNanos >= 0) { // the type of the key needs a lookup
+            unexplainedBytes += row.bytes();
+            return;
+        }
         byte[] metaKey = Arrays.copyOfRange(row.key(), Long.BYTES, row.key().length);
         int namespace = MetaKey.namespace(metaKey) & ~SystemRows.OF_FIELDS;
         byte[] name = MetaKey.name(metaKey);
@@ -111,7 +116,9 @@ public final class SpaceSample {
         if (header == null || state.database(namespace, name) < 0) {
             garbageBytes += row.bytes();
         } else {
-            double keys = row.family() == Family.META ? row.count() : 0;
+            // A long value is far more likely to be drawn than its head, and therefore gives the better count.
+            boolean isCounted = row.family().hasNamespace() && (header[1] & SplitRow.HEAD) == 0;
+            double keys = isCounted ? row.count() : 0;
             shares.add(new Share(shortened(name), MetaRow.type(header), row.draws(), row.bytes(), keys));
         }
     }

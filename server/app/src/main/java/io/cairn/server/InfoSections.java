@@ -64,6 +64,8 @@ final class InfoSections {
                 own.server(),
                 figures.clients(fields -> fields.add(
                                 "cluster_connections", busLinks().size())
+                        .add("clients_paused", parts.pause().isOn() ? 1 : 0)
+                        .add("longest_command_millis", parts.counters().longestRunMillis())
                         .add("longest_script_millis", parts.scripts().longestMillis())
                         .add("total_blocking_keys", parts.waiters().keys().size())
                         .add("total_blocking_keys_on_nokey", parts.waiters().keysNoticingLoss())),

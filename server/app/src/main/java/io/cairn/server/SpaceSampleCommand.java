@@ -5,7 +5,9 @@ import static io.cairn.server.command.Reply.addField;
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.sizing.SpaceSample;
+import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -22,6 +24,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The SPACESAMPLE command, which returns a weighted sample of the keys and the sizes of the node's other files.
@@ -29,8 +34,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p><i>Thread-safe.</i>
  */
 final class SpaceSampleCommand {
-    private static final long DEFAULT_SECONDS = 7;
-    private static final long MAX_SECONDS = 3600;
+    private static final Logger LOG = LoggerFactory.getLogger(SpaceSampleCommand.class);
+
+    private static final long DEFAULT_SECONDS = 6;
+    private static final long MAX_SECONDS = 600;
 
     /** The sample covers only files, so the memtables are flushed if they are larger than this share of them. */
     private static final double MAX_UNFLUSHED_SHARE = 0.02;
@@ -42,6 +49,8 @@ final class SpaceSampleCommand {
 
     /** Only one sample is taken at a time, because role changes need the same few threads. */
     private final AtomicBoolean isInProgress = new AtomicBoolean();
+
+    private volatile @Nullable Thread flusher;
 
     private SpaceSampleCommand(Components parts) {
         this.parts = parts;
@@ -101,19 +110,19 @@ final class SpaceSampleCommand {
 
     private Reply sample(Keyspace keyspace, DiskStore store, long seconds) throws IOException {
         long begunNanos = Stopwatch.nanos();
-        long unflushedBytes = store.memoryStats().getOrDefault("memtable_bytes", 0L);
-        if (unflushedBytes > MAX_UNFLUSHED_SHARE * store.fileBytes()
-                && engine.context().writeError() == null) {
-            store.flush();
-        }
         long maxNanos = TimeUnit.SECONDS.toNanos(seconds);
-        long leftNanos = Math.max(maxNanos / 2, maxNanos - (Stopwatch.nanos() - begunNanos));
-        SpaceSample sample = SpaceSample.take(store, keyspace.state(), leftNanos);
+        if (store.memoryStats().getOrDefault("memtable_bytes", 0L) > MAX_UNFLUSHED_SHARE * store.fileBytes()
+                && engine.context().writeError() == null) {
+            flush(store, TimeUnit.NANOSECONDS.toMillis(maxNanos / 3));
+        }
+        long unflushedRows = store.stats().getOrDefault("pending_rows", 0L);
+        SpaceSample sample = SpaceSample.take(store, keyspace.state(), maxNanos - (Stopwatch.nanos() - begunNanos));
         if (sample == null) {
             throw new CommandException("ERR the disk is too slow for a sample within " + seconds + " seconds");
         }
         List<Reply> fields = new ArrayList<>();
         addField(fields, "keys", keyspace.state().allKeys());
+        addField(fields, "unflushed-rows", unflushedRows);
         addField(fields, "garbage-bytes", sample.garbageBytes());
         addField(fields, "unexplained-bytes", sample.unexplainedBytes());
         engine.directoryUsage(parts.configuration().text(Directives.DBFILENAME))
@@ -125,6 +134,22 @@ final class SpaceSampleCommand {
                 Reply.array(
                         sample.shares().stream().map(SpaceSampleCommand::share).toList()));
         return new Reply.Pairs(fields);
+    }
+
+    /** Flushes may have a low rate limit, so this waits only for a while, and the flush then continues by itself. */
+    private void flush(DiskStore store, long maxMillis) {
+        Thread running = flusher;
+        if (running == null || !running.isAlive()) {
+            running = Threads.startDaemon("space-flush", () -> {
+                try {
+                    store.flush();
+                } catch (StorageException e) {
+                    LOG.info("the flush for SPACESAMPLE has failed reason=\"{}\"", e.getMessage());
+                }
+            });
+            flusher = running;
+        }
+        Threads.join(running, maxMillis);
     }
 
     private static Reply share(SpaceSample.Share share) {

@@ -156,11 +156,14 @@ public final class SpaceSampler {
         // Tombstones are not listed. If the rows are far too small to fill their block, tombstones take the rest.
         double rowShare = rawBytes < blockBytes / 2 ? rawBytes / blockBytes : 1;
         garbageBytes += draws * weight * (1 - rowShare);
-        long[] offsets = StratifiedSample.offsets(rawBytes, draws, random);
+        long[] shares = BlockShares.weights(rows, blockBytes);
+        long allShares = Arrays.stream(shares).sum();
+        long[] offsets = StratifiedSample.offsets(allShares, draws, random);
         long end = 0;
         int at = 0;
-        for (Row row : rows) {
-            end += row.rawBytes();
+        for (int i = 0; i < shares.length; i++) {
+            Row row = rows.get(i);
+            end += shares[i];
             int from = at;
             while (at < offsets.length && offsets[at] < end) {
                 at++;
@@ -172,7 +175,7 @@ public final class SpaceSampler {
                     garbageBytes += bytes * rowShare;
                 } else {
                     byte[] header = Arrays.copyOf(row.prefix(), FileSample.HEADER_BYTES);
-                    double count = bytes / blockBytes * rawBytes / row.rawBytes();
+                    double count = bytes / blockBytes * allShares / shares[i];
                     live.add(new FileSample.Row(family, row.key(), header, at - from, bytes * rowShare, count));
                 }
             }

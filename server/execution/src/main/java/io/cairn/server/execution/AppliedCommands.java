@@ -36,10 +36,10 @@ public final class AppliedCommands {
     }
 
     /** Records a command applied from the replication stream. */
-    synchronized void ran(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args, long nanos) {
+    synchronized void ran(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args, CommandCost cost) {
         CommandTable.Entry counted = entries.get(entry.command().name());
         if (counted != null) { // null if the command is renamed or disabled for clients
-            applied.called(counted.index(), CommandCost.of(nanos), false);
+            applied.called(counted.index(), cost, false);
         }
         if (counters.isMonitored()) {
             MonitorFeed.report(batch, db, primary.get(), entry, args);

@@ -84,6 +84,11 @@ final class CommandRecorder {
         }
     }
 
+    /** Notes that a pool thread begins or ends its work for a client, whose commands count only when they end. */
+    void busy(boolean isBusy) {
+        commands.busy(isBusy);
+    }
+
     /** Counts a failure of a call that was already counted when it blocked. */
     void failedLater(CommandTable.Entry entry) {
         commands.failedLater(entry.index());

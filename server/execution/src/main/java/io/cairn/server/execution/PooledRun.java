@@ -140,6 +140,7 @@ final class PooledRun implements Recipient {
     Need run(Worker worker, boolean isDiskBusy) {
         CommittableBatch batch = worker.batch();
         worker.answersOnly(this);
+        worker.recorder().busy(true);
         requests.get(answered).waited().queued(Stopwatch.nanos() - queuedNanos);
         try {
             batch.needs().grantHeap(answered == 0 ? heapBytes : 0);
@@ -246,6 +247,7 @@ final class PooledRun implements Recipient {
 
     /** Commits the remaining changes and restores the batch to its initial state. */
     private void finish(Worker worker) {
+        worker.recorder().busy(false);
         worker.commit();
         durablePosition = Math.max(durablePosition, worker.takePosition());
         worker.answersOnly(null);

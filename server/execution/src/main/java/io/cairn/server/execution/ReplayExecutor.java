@@ -3,6 +3,7 @@ package io.cairn.server.execution;
 import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowToucher;
 import io.cairn.engine.replay.CommandExecutor;
@@ -105,10 +106,10 @@ public final class ReplayExecutor implements CommandExecutor {
                                     : ""));
         }
         AppliedCommands operators = shown;
-        long started = operators == null ? 0 : Stopwatch.nanos();
-        call(batch, db, entry, args);
-        if (operators != null) {
-            operators.ran(batch, db, entry, args, Stopwatch.nanos() - started);
+        if (operators == null) {
+            call(batch, db, entry, args);
+        } else {
+            callAndReport(batch, db, entry, args, Stopwatch.nanos());
         }
     }
 
@@ -120,12 +121,18 @@ public final class ReplayExecutor implements CommandExecutor {
 
     @Override
     public long executeInRun(CommandBatch batch, int db, byte[][] args, long beganNanos) {
-        CommandTable.Entry entry = Objects.requireNonNull(table.find(args));
+        return callAndReport(batch, db, Objects.requireNonNull(table.find(args)), args, beganNanos);
+    }
+
+    /** Returns the time at which the command has ended. */
+    private long callAndReport(CommandBatch batch, int db, CommandTable.Entry entry, byte[][] args, long beganNanos) {
+        CostMeter meter = CostMeter.ofThread();
+        CostMeter.Start start = meter.start(CommittableBatch.of(batch), beganNanos);
         call(batch, db, entry, args);
         long endedNanos = Stopwatch.nanos();
         AppliedCommands operators = shown;
         if (operators != null) {
-            operators.ran(batch, db, entry, args, endedNanos - beganNanos);
+            operators.ran(batch, db, entry, args, meter.endNested(start, CommittableBatch.of(batch), endedNanos, args));
         }
         return endedNanos;
     }

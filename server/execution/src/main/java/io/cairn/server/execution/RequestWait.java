@@ -3,6 +3,7 @@ package io.cairn.server.execution;
 import io.cairn.engine.rows.DiskWait;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the thread that owns the request's session.</i>
  */
 public final class RequestWait {
+    /** A script has only this many prefetches, and those of a transaction are taken in order. */
+    private static final int MAX_SKIPPED = 4;
+
     private record Nested(byte[][] args, DiskWait disk) {}
 
     private final DiskWait disk = new DiskWait();
@@ -45,12 +49,23 @@ public final class RequestWait {
         }
     }
 
-    /** Returns the prefetch for a nested command that has run, but only once, because a retry runs it again. */
+    /**
+     * Returns the prefetch for a nested command that has run, but only once, because a retry runs it again. The retry of
+     * a script may pass other values or omit a command, so only the name and the first argument must match.
+     */
     @Nullable
     DiskWait takeNested(byte[][] args) {
-        Nested next = nested.peek();
-        return next != null && Arrays.deepEquals(next.args(), args)
-                ? nested.remove().disk()
-                : null;
+        Iterator<Nested> candidates = nested.iterator();
+        for (int i = 0; i < MAX_SKIPPED && candidates.hasNext(); i++) {
+            Nested next = candidates.next();
+            if (args.length > 1
+                    && next.args.length > 1
+                    && Arrays.equals(args[0], next.args[0])
+                    && Arrays.equals(args[1], next.args[1])) {
+                candidates.remove();
+                return next.disk;
+            }
+        }
+        return null;
     }
 }

@@ -11,11 +11,6 @@ package io.cairn.server.stats;
  * @param writtenBytes the size of the rows that it has set or deleted, before compression
  */
 public record CommandCost(long runNanos, long diskNanos, long diskReads, long writtenBytes) {
-    /** The cost of a call of which only the duration is known. */
-    public static CommandCost of(long nanos) {
-        return new CommandCost(nanos, 0, 0, 0);
-    }
-
     /** The latency. */
     public long nanos() {
         return runNanos + diskNanos;

@@ -1,6 +1,7 @@
 package io.cairn.server.stats;
 
 import io.cairn.engine.keyspace.batch.KeyLookups;
+import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -25,10 +26,13 @@ public final class CommandCounters implements KeyLookups.Counter {
     }
 
     private static final int COUNTS = Count.values().length;
+    private static final long IDLE = Long.MIN_VALUE;
 
     private final AtomicLongArray counts; // those of one command are adjacent
     private final AtomicReferenceArray<LatencyHistogram> latencies;
     private final AtomicLongArray lookups = new AtomicLongArray(2);
+
+    private volatile long busySinceNanos = IDLE;
 
     CommandCounters(int commands) {
         counts = new AtomicLongArray(commands * COUNTS);
@@ -57,6 +61,16 @@ public final class CommandCounters implements KeyLookups.Counter {
     public void lookedUp(int hits, int misses) {
         add(lookups, 0, hits);
         add(lookups, 1, misses);
+    }
+
+    /** Notes that a pool thread begins or ends its work for a client. */
+    public void busy(boolean isBusy) {
+        busySinceNanos = isBusy ? Stopwatch.nanos() : IDLE;
+    }
+
+    long busyNanos() {
+        long since = busySinceNanos;
+        return since == IDLE ? 0 : Stopwatch.nanos() - since;
     }
 
     /** Counts a call that was rejected before execution. */

@@ -249,6 +249,11 @@ public final class Counters {
         return Math.max(0, sum(Count.NANOS) - sum(Count.DISK_NANOS));
     }
 
+    /** The longest time for which a pool thread has been working for one client, or 0. */
+    public long longestRunMillis() {
+        return perThread.stream().mapToLong(CommandCounters::busyNanos).max().orElse(0) / 1_000_000;
+    }
+
     /** Calls of all commands. */
     public long calls() {
         return sum(Count.CALLS);

@@ -161,7 +161,7 @@ final class InfoFieldsIT {
                 List<String> ofRedis = sections(theirs, call);
                 ofRedis.remove("# Keysizes");
                 List<String> ofCairn = sections(ours, call);
-                ofCairn.removeAll(List.of("# Rows", "# Refusals", "# Search", "# TLS"));
+                ofCairn.removeAll(List.of("# Diskstats", "# Rows", "# Refusals", "# Search", "# TLS"));
                 assertEquals(ofRedis, ofCairn);
             }
         }

@@ -58,7 +58,7 @@ final class SpaceIT {
     /** The time is never the limit, so the sample has its full size. */
     private static CommandRun space(RunningServer server, Object... more) {
         return CommandRun.of(
-                Stream.concat(Stream.of("top", "--space", "--seconds", 3600, "-p", server.port()), Stream.of(more))
+                Stream.concat(Stream.of("top", "--space", "--seconds", 600, "-p", server.port()), Stream.of(more))
                         .toArray());
     }
 
@@ -122,6 +122,29 @@ final class SpaceIT {
             assertEquals(
                     0,
                     space(server, "--json").exited(0).json().get("live_bytes").getAsLong());
+        }
+    }
+
+    @Test
+    void dividesABlockByTheCompressedSizesOfItsRows() throws IOException {
+        try (RunningServer server = RunningServer.start("--save", "", "--rocksdb-compression", "lz4");
+                RespClient client = new RespClient(server.port())) {
+            DiskStore store = server.context().keyspace().diskStore();
+            fill(client, new Kind("user:*:photo", "string", 3000, 3000, 1000, "SET user:#:photo $"));
+            store.flush();
+            store.compact();
+            double photoBytes = store.fileBytes();
+            fill(
+                    client,
+                    new Kind("user:*:text", "string", 3000, 3000, 0, "SET user:#:text " + "lorem-#-ipsum,".repeat(60)));
+            store.flush();
+            store.compact();
+            assertTrue(store.fileBytes() < 1.5 * photoBytes, "the texts were not compressed");
+
+            JsonObject photos =
+                    prefixes(space(server, "--json").exited(0).json()).get("user:*:photo string");
+            assertEquals(photoBytes, photos.get("bytes").getAsDouble(), photoBytes / 5);
+            assertEquals(3000, photos.get("keys").getAsDouble(), 3000 / 5.0);
         }
     }
 

@@ -165,7 +165,7 @@ final class TopIT {
     }
 
     @Test
-    void namesALongScriptAndThenNothing() throws IOException {
+    void namesALongScriptAPauseAndThenNothing() throws IOException {
         Node node =
                 testbed.add(Program.IN_PROCESS, "--busy-reply-threshold", "100").start();
         try (RespClient client = node.connect()) {
@@ -175,6 +175,9 @@ final class TopIT {
             node.text("SCRIPT", "KILL");
             assertTrue(client.receive() instanceof RespClient.Failure);
         }
+        node.text("CLIENT", "PAUSE", Presets.NEVER_MILLIS, "WRITE");
+        awaitLimit(node.port(), "Clients are paused.*", "pauses");
+        node.text("CLIENT", "UNPAUSE");
         awaitReport(node.port(), text -> text.startsWith("Nothing limits the server, which is idle.\n\n"));
     }
 

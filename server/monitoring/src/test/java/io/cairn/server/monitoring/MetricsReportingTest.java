@@ -253,7 +253,7 @@ class MetricsReportingTest {
 
     private static void call(CommandCounters thread, int times, long nanos) {
         for (int i = 0; i < times; i++) {
-            thread.called(0, CommandCost.of(nanos), false);
+            thread.called(0, new CommandCost(nanos, 0, 0, 0), false);
         }
     }
 

@@ -24,6 +24,7 @@ final class Diagnosis {
 
     private static final double LONG_SCRIPT_MILLIS = 100;
     private static final long RUNNING_SCRIPT_MILLIS = 500;
+    private static final long RUNNING_COMMAND_MILLIS = 1000;
     private static final double BUSY_COMMAND_MILLIS = 500;
     private static final double THROTTLED_SHARE = 0.1;
     private static final long THROTTLING_DEBT_PERCENT = 15;
@@ -62,6 +63,7 @@ final class Diagnosis {
     Limit limit() {
         return Stream.<Supplier<@Nullable Limit>>of(
                         () -> problem(true),
+                        this::pause,
                         this::script,
                         this::throttling,
                         this::saturation,
@@ -90,6 +92,12 @@ final class Diagnosis {
             }
         }
         return null;
+    }
+
+    private @Nullable Limit pause() {
+        return info.number("clients_paused") == 1
+                ? Cause.PAUSE.because("Clients are paused, by CLIENT PAUSE or a failover.")
+                : null;
     }
 
     private @Nullable Limit script() {
@@ -198,6 +206,10 @@ final class Diagnosis {
     }
 
     private @Nullable Limit busyCommand() {
+        long runningMillis = info.number("longest_command_millis");
+        if (runningMillis >= RUNNING_COMMAND_MILLIS) {
+            return Cause.CPU.because("A command has been in progress for %s.", Units.time((double) runningMillis));
+        }
         Usage busiest = Order.CPU.highest(interval.commands());
         return busiest == null || busiest.cpuMillisPerSecond() < BUSY_COMMAND_MILLIS
                 ? null

@@ -22,6 +22,7 @@ record Limit(Cause cause, String description, @Nullable String remedy) {
         REPLICA("docs/operate/slow-server.md#replicas"),
         SCRIPT("docs/operate/slow-server.md#scripts"),
         CPU("docs/operate/slow-server.md#cpu-time"),
+        PAUSE("docs/operate/slow-server.md#pauses"),
         PROBLEM("docs/reference/info.md#problems");
 
         private final @Nullable String remedy;

@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  *
  * @param keys the exact number of keys
+ * @param unflushedRows the rows in memtables, which the sample does not cover
  * @param liveBytes an estimate of the compressed size of the keys that the sample has explained
  * @param prefixes the parts of {@code liveBytes} by prefix and type, the largest first
  * @param other what is not live data or is unexplained, in bytes
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 record SpaceReport(
         String address,
         long keys,
+        long unflushedRows,
         long totalBytes,
         long liveBytes,
         List<Part> prefixes,
@@ -48,7 +50,7 @@ record SpaceReport(
      * An estimate for some keys.
      *
      * @param prefix null for a whole type
-     * @param keys null if the sample has found only their elements or values, as it does for a few large keys
+     * @param keys null if the sample has found only their elements, as it does for a few large collections
      * @param errorBytes two standard errors of {@code bytes} for independent draws, which evenly spread ones rarely exceed
      */
     record Part(
@@ -83,6 +85,7 @@ record SpaceReport(
         return new SpaceReport(
                 address,
                 keys,
+                reply.number("unflushed-rows"),
                 liveBytes + other.values().stream().mapToLong(Long::longValue).sum(),
                 liveBytes,
                 parts(shares, keyFactor, share -> new Group(pattern(tree, share.name), share.type)),
@@ -137,6 +140,10 @@ record SpaceReport(
                     "%-57s %9s", part.getValue(), Console.scaledSize(other.getOrDefault(member(part.getKey()), 0L)));
         }
         console.line("");
+        if (unflushedRows > 0) {
+            console.line(
+                    "The sample does not cover %s rows that are not flushed yet.", Units.count((double) unflushedRows));
+        }
         console.line("Sizes are compressed. In 19 of 20 samples, a size is within its error.");
     }
 
@@ -145,7 +152,7 @@ record SpaceReport(
                 ROW,
                 part.prefix == null ? "all keys" : Units.shortened(part.prefix, PREFIX_COLUMNS),
                 part.type,
-                part.keys == null ? "few" : Units.count(part.keys.doubleValue()),
+                part.keys == null ? "?" : Units.count(part.keys.doubleValue()),
                 Console.scaledSize(part.bytes),
                 Units.percent(100.0 * part.bytes / liveBytes),
                 Units.percent(Math.ceil(100.0 * part.errorBytes / part.bytes)));

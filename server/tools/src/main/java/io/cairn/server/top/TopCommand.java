@@ -42,16 +42,17 @@ public final class TopCommand implements Callable<Integer> {
     /** The connection does not support a shorter timeout for replies. */
     private static final int MIN_TIMEOUT_SECONDS = 5;
 
-    private static final int MAX_SECONDS = 3600;
+    private static final int MAX_SECONDS = 600;
     private static final int LOAD_SECONDS = 2;
 
     /** With the start of the tool, a report of the space then takes less than ten seconds. */
-    private static final int SPACE_SECONDS = 7;
+    private static final int SPACE_SECONDS = 6;
 
     // These numbers of rows fill a terminal of 24 lines.
     private static final int SCREEN_ROWS = 5;
     private static final int SCREEN_NODES = 3;
 
+    private static final int SCREEN_COLUMNS = 80;
     private static final int REPORT_ROWS = 20;
     private static final String CURSOR_HOME = "\033[H";
     private static final String ERASE_LINE = "\033[K";
@@ -170,8 +171,9 @@ public final class TopCommand implements Callable<Integer> {
 
     private void draw(List<String> lines) {
         StringBuilder screen = new StringBuilder(CURSOR_HOME);
-        lines.forEach(
-                line -> screen.append(ERASE_LINE).append(Printable.of(line)).append('\n'));
+        lines.forEach(line -> screen.append(ERASE_LINE)
+                .append(Units.shortened(Printable.of(line), SCREEN_COLUMNS))
+                .append('\n'));
         console.out().print(screen.append(ERASE_BELOW));
     }
 }
