@@ -38,7 +38,9 @@ public enum Switch {
     /** Small files are merged within level 0 if the level below has this size. A smaller one costs little to rewrite. */
     LEVEL_0_MERGE_BASE_BYTES("cairn.level0.merge.base.bytes", 4 << 20),
     /** The percentage of all CPUs that compaction may use beside clients while it has no debt. */
-    COMPACTION_CPU_PERCENT("cairn.compaction.cpu.percent", 10);
+    COMPACTION_CPU_PERCENT("cairn.compaction.cpu.percent", 10),
+    /** The time over which a compaction debt of 1 is repaid after a burst of writes. With 0, all of it is due at once. */
+    REPAYMENT_SECONDS("cairn.repayment.seconds", 900);
 
     private final String property;
     private final long value;

@@ -20,6 +20,8 @@ import org.rocksdb.TickerType;
  *       When a compaction ends, it rises gradually, because a burst would have to be paid for with a pause.
  * </ul>
  *
+ * <p>The limits on CPU time and on writers follow only the debt that the {@link RepaymentSchedule} makes due.
+ *
  * <p><i>Thread-safe.</i>
  */
 public final class CompactionPacer {
@@ -64,10 +66,12 @@ public final class CompactionPacer {
     private final long memtableBytes;
     private final AtomicInteger urgent = new AtomicInteger();
     private volatile double debt;
+    private volatile double dueDebt;
 
     // Guarded by this.
     private final CompactionCpuLimit cpu =
             new CompactionCpuLimit(Runtime.getRuntime().availableProcessors());
+    private final RepaymentSchedule schedule = new RepaymentSchedule();
     private long updatedNanos = Stopwatch.nanos();
     private long reads;
     private long writtenBytes;
@@ -111,7 +115,7 @@ public final class CompactionPacer {
 
     /** Whether the debt at the last update limits the rate of writers. */
     public boolean throttlesWriters() {
-        return debt > THROTTLED_DEBT;
+        return dueDebt > THROTTLED_DEBT;
     }
 
     /**
@@ -126,13 +130,15 @@ public final class CompactionPacer {
         updatedNanos = now;
         double measured = debts.measure();
         debt = measured > 0 ? Math.max(measured, debt - RELIEF_PER_SECOND * seconds) : 0;
+        long allowed = writeRate(debt, memtableBytes);
         database.work("change the rate limit", db -> {
             average(totalBytes, seconds);
-            long cpuRate = urgent.get() > 0 ? Long.MAX_VALUE : cpu.bytesPerSecond(debt);
+            dueDebt = schedule.due(debt, allowed == 0 ? 0 : writtenPerSecond / allowed, seconds);
+            long cpuRate = urgent.get() > 0 ? Long.MAX_VALUE : cpu.bytesPerSecond(dueDebt);
             boolean yields = readsPerSecond >= CLIENT_READS_PER_SECOND && !isLifted;
             limit(yields ? Math.min(compactionRate(debt, writtenPerSecond), cpuRate) : UNLIMITED_BYTES_PER_SECOND);
         });
-        return writeRate(debt, memtableBytes);
+        return writeRate(dueDebt, memtableBytes);
     }
 
     private void average(long totalBytes, double seconds) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
+import io.cairn.testing.peer.Await;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.TickerType;
 
 /** Tests the compaction debt, and the rates that follow from it, on a database whose compactions are paused. */
 class CompactionPacerTest {
@@ -147,6 +149,45 @@ class CompactionPacerTest {
         assertEquals(Long.MAX_VALUE, limit.bytesPerSecond(CompactionPacer.THROTTLED_DEBT));
         limit.measure(3_000_000, 220 * MB);
         assertEquals(CompactionCpuLimit.MIN_BYTES_PER_SECOND, limit.bytesPerSecond(0));
+    }
+
+    @Test
+    void theDebtOfABurstIsRepaidWithinTheCpuLimit() throws RocksDBException, IOException {
+        CompactionPacer pacer = new CompactionPacer(database);
+        CompactionCpuLimit expected = measuredCpuLimit();
+        while (database.level0Files(Family.ROWS) < 40) {
+            ingest(1024);
+        }
+        database.prefetchAll(Family.ROWS, Collections.nCopies(100_000, new byte[1]));
+
+        pacer.update(12 * MB);
+        assertTrue(pacer.throttlesWriters());
+        assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
+
+        Await.await("the average rate of writers to fall", () -> {
+            database.prefetchAll(Family.ROWS, Collections.nCopies(1000, new byte[1]));
+            pacer.update(12 * MB);
+            return !pacer.throttlesWriters();
+        });
+        assertEquals(0, pacer.update(12 * MB), "a long value does not delay the remaining writers");
+        assertTrue(pacer.debt() > 0.5, "debt " + pacer.debt());
+        assertTrue(compactionRate() <= expected.bytesPerSecond(0.1), "rate " + compactionRate());
+    }
+
+    /** Compacts until the cost of a byte is known, and returns the limit that follows from it. */
+    private CompactionCpuLimit measuredCpuLimit() throws RocksDBException, IOException {
+        CompactionCpuLimit limit = new CompactionCpuLimit(Runtime.getRuntime().availableProcessors());
+        database.db().continueBackgroundWork();
+        while (limit.bytesPerSecond(0) == Long.MAX_VALUE) {
+            ingest(8 * MB);
+            writer.compact(Family.ROWS);
+            limit.measure(
+                    database.tuning().statistics().getTickerCount(TickerType.COMPACTION_CPU_TOTAL_TIME),
+                    Objects.requireNonNull(database.tuning().compactionLimiter())
+                            .getTotalBytesThrough());
+        }
+        database.db().pauseBackgroundWork();
+        return limit;
     }
 
     private long compactionRate() {

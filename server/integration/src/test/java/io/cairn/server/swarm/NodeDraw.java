@@ -54,6 +54,7 @@ record NodeDraw(List<String> options, List<String> directives) {
             case VALUE_SCAN_BYTES -> new String[] {"0", "100000000", "100000000", "100000000"};
             case VALUE_FIRST_PERCENT, LEVEL_0_MERGE_BASE_BYTES -> new String[] {"0"};
             case COMPACTION_CPU_PERCENT -> new String[] {"1", "100"};
+            case REPAYMENT_SECONDS -> new String[] {"0", "5"};
             case VERSION_FILTERS -> new String[] {"0", "1"};
             case REPLAY_HINTS, REPLAY_SHORT_ROWS, REPLAY_PREFETCH, REPLAY_KEY_WINDOW ->
                 new String[] {"0", "1", "1", "1"};
