@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Finds the keys to which some versions belong. An element row does not name its key, so this scans META, for a limited time.
  *
  * <p>The sampled meta rows divide META into ranges. Those next to a value in rows are <em>likely</em>, and are scanned
- * first. They are taken in an order that spreads them evenly, so that an unfinished scan is still a sample.
+ * first. They are scanned in an order that spreads them evenly, so that an unfinished scan is still a sample.
  *
  * <p><i>Confined to one thread.</i>
  */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the thread that owns the request's session.</i>
  */
 public final class RequestWait {
-    /** A script has only this many prefetches, and those of a transaction are taken in order. */
+    /** A script has only this many prefetches, and those of a transaction are consumed in order. */
     private static final int MAX_SKIPPED = 4;
 
     private record Nested(byte[][] args, DiskWait disk) {}

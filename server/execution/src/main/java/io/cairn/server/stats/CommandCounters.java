@@ -25,7 +25,7 @@ public final class CommandCounters implements KeyLookups.Counter {
         WRITTEN_BYTES
     }
 
-    private static final int COUNTS = Count.values().length;
+    static final int COUNTS = Count.values().length;
     private static final long IDLE = Long.MIN_VALUE;
 
     private final AtomicLongArray counts; // those of one command are adjacent
@@ -91,8 +91,11 @@ public final class CommandCounters implements KeyLookups.Counter {
         counts.setPlain(index, counts.getPlain(index) + more);
     }
 
-    long of(int command, Count count) {
-        return counts.getOpaque(command * COUNTS + count.ordinal());
+    /** Adds the counts of a command to an array that is indexed by {@link Count}. */
+    void addTo(long[] sums, int command) {
+        for (int i = 0; i < COUNTS; i++) {
+            sums[i] += counts.getOpaque(command * COUNTS + i);
+        }
     }
 
     /** The sum over all commands. */

@@ -184,22 +184,18 @@ public final class Counters {
 
     /** Sums for the command with that index. */
     public CommandTotal total(int command) {
-        return new CommandTotal(
-                sum(command, Count.CALLS),
-                sum(command, Count.NANOS),
-                sum(command, Count.FAILED),
-                sum(command, Count.REJECTED),
-                sum(command, Count.DISK_READS),
-                sum(command, Count.DISK_NANOS),
-                sum(command, Count.WRITTEN_BYTES));
-    }
-
-    private long sum(int command, Count count) {
-        long sum = 0;
+        long[] sums = new long[CommandCounters.COUNTS];
         for (CommandCounters thread : perThread) {
-            sum += thread.of(command, count);
+            thread.addTo(sums, command);
         }
-        return sum;
+        return new CommandTotal(
+                sums[Count.CALLS.ordinal()],
+                sums[Count.NANOS.ordinal()],
+                sums[Count.FAILED.ordinal()],
+                sums[Count.REJECTED.ordinal()],
+                sums[Count.DISK_READS.ordinal()],
+                sums[Count.DISK_NANOS.ordinal()],
+                sums[Count.WRITTEN_BYTES.ordinal()]);
     }
 
     private long sum(Count count) {
