@@ -293,7 +293,7 @@ class FormerVersionIT {
                             client.list("CONFIG", "GET", "slowlog-max-len").get(1)));
             assertEquals("OK", client.text("ACL", "DRYRUN", "reader", "GET", "text"));
         }
-        Path restored = directory.resolve("restored");
+        Path restored = directory.resolve("restored-now");
         CommandRun.of("backup", "restore", directory.resolve("archive"), restored)
                 .exited(0);
         try (RunningServer server = RunningServer.start("--dir", restored.toString());
@@ -367,6 +367,39 @@ class FormerVersionIT {
             assertEquals("0", Await.field(replication, "master_port"));
             awaitText("old", () -> String.valueOf(client.text("GET", "short:2")));
         }
+    }
+
+    /** Without the record of the restore, the node would obey {@code replicaof}. Port 0 makes it connect to no server. */
+    @Test
+    void aDirectoryThatRelease14RestoredStaysAPrimary() throws IOException {
+        unpack("former/" + RELEASE_14 + ".zip", directory);
+        Path data = directory.resolve("restored");
+        requireHealthy(data);
+        try (RunningServer server = start(RELEASE_14, "--dir", data.toString(), "--replicaof", "127.0.0.1 0");
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("master", Await.field(client.text("INFO", "replication"), "role"));
+            assertEquals(digest(directory.resolve("expected.rdb")), saved(client, data));
+        }
+    }
+
+    /** No primary has the snapshot any more, so the request to resume shows that the note was read. */
+    @Test
+    void asksToResumeTheFullResyncOfRelease14() throws IOException {
+        unpack("former/" + RELEASE_14 + ".zip", directory);
+        Path data = directory.resolve("resyncing");
+        assertTrue(Files.readString(data.resolve("LOADING")).contains(" versions\n"));
+        try (RunningServer primary = RunningServer.start();
+                RespClient writer = new RespClient(primary.port())) {
+            writer.succeed("SET", "key", "value");
+            try (RunningServer replica = RunningServer.start(
+                            "--dir", data.toString(), "--replicaof", "127.0.0.1 " + primary.port());
+                    RespClient reader = new RespClient(replica.port())) {
+                awaitInfo(reader, "master_link_status:up");
+                assertEquals("1", Await.field(writer.text("INFO", "everything"), "psync_resume_unknown"));
+                assertEquals("value", reader.text("GET", "key"));
+            }
+        }
+        requireHealthy(data);
     }
 
     @Test
