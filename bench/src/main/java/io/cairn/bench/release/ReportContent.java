@@ -1,7 +1,6 @@
 package io.cairn.bench.release;
 
 import static io.cairn.bench.report.FigureFile.ACKNOWLEDGED;
-import static io.cairn.bench.report.FigureFile.AMPLIFICATION;
 import static io.cairn.bench.report.FigureFile.CPU;
 import static io.cairn.bench.report.FigureFile.LOST;
 import static io.cairn.bench.report.FigureFile.P50;
@@ -45,8 +44,8 @@ record ReportContent(ReportData data) {
     Map<String, String> sections() {
         Map<String, String> sections = new LinkedHashMap<>();
         sections.put("setup", setup());
-        sections.put("summary", summary());
-        sections.put("weakest", weakest());
+        sections.put("summary", new Headlines(data, weakest()).section());
+        sections.put("weakest", weakest().section());
         sections.put("throughput", throughput());
         sections.put("latency", latency());
         sections.put("small keys", besideKvrocks("command", smallKeys()));
@@ -61,7 +60,6 @@ record ReportContent(ReportData data) {
         sections.put("queries", queries());
         sections.put("indexing", indexing());
         sections.put("index costs", indexCosts());
-        sections.put("chart", new SustainedContent(data).headline());
         sections.put("sustained", new SustainedContent(data).section());
         return sections;
     }
@@ -124,7 +122,7 @@ record ReportContent(ReportData data) {
                 .toList();
     }
 
-    private String weakest() {
+    private WeakestRates weakest() {
         List<Workload> all = new ArrayList<>();
         SustainedContent sustained = new SustainedContent(data);
         sustained.measuredKinds().forEach(kind -> all.add(sustained.mix(kind + ", ten times the memory", kind)));
@@ -132,7 +130,7 @@ record ReportContent(ReportData data) {
         kinds("", ZIPF).forEach(row -> all.add(row.qualified("Zipf distribution")));
         kinds("", UNIFORM).forEach(row -> all.add(row.qualified("uniform distribution")));
         kinds("slow-", UNIFORM).forEach(row -> all.add(row.qualified("slow disk")));
-        return new WeakestRates(all).section();
+        return new WeakestRates(all);
     }
 
     private static String label(String kind) {
@@ -160,81 +158,6 @@ record ReportContent(ReportData data) {
             }
         });
         return text.toString();
-    }
-
-    private String summary() {
-        ResultTable table = table("data", "measurement", "Cairn", "peer");
-        SustainedContent sustained = new SustainedContent(data);
-        for (String kind : sustained.measuredKinds()) {
-            String dataset = "5.4 GB of " + kind + " in 512 MiB";
-            summarize(table, dataset, sustained.mix("reads and updates per second", kind), CAIRN, KVROCKS, RATE);
-            summarize(table, "", sustained.fixedRate("p50 in ms", kind), CAIRN, KVROCKS, P50);
-            summarize(table, "", sustained.fixedRate("p99 in ms", kind), CAIRN, KVROCKS, P99);
-            summarize(table, "", sustained.mix(AMPLIFICATION, kind), CAIRN, KVROCKS, AMPLIFICATION);
-            summarize(
-                    table,
-                    "",
-                    sustained.mix("peak size of the data files, GB", kind),
-                    CAIRN,
-                    KVROCKS,
-                    FigureFile.FILES);
-        }
-        String small = "16,000,000 small keys in 512 MiB";
-        summarize(table, small, data.workload("GET per second", "small-keys", "GET"), CAIRN, KVROCKS, RATE);
-        summarize(
-                table, "", data.workload("SET of new keys per second", "small-keys", "SET new"), CAIRN, KVROCKS, RATE);
-        summarize(
-                table,
-                "",
-                data.workload("SET of existing keys per second", "small-keys", "SET existing"),
-                CAIRN,
-                KVROCKS,
-                RATE);
-        summarize(
-                table,
-                "1.1 GB of hashes in 512 MiB",
-                data.workload("full resync, seconds", "hashes", "full resync"),
-                CAIRN,
-                KVROCKS,
-                SECONDS);
-        summarize(
-                table,
-                "",
-                data.workload("restart and partial resync, seconds", "hashes", "partial resync"),
-                CAIRN,
-                KVROCKS,
-                SECONDS);
-        summarize(
-                table,
-                "1,000,000 keys that fit in memory",
-                data.workload("GET per second", "memory", "GET P=16"),
-                DISK,
-                REDIS,
-                RATE);
-        summarize(table, "", data.workload("SET per second", "memory", "SET P=16"), DISK, REDIS, RATE);
-        summarize(
-                table, "", data.workload("p99 at 20,000 requests per second, ms", "memory", LATENCY), DISK, REDIS, P99);
-        summarize(
-                table,
-                "",
-                data.workload("restart after `kill -9`, seconds", "restart", "restart"),
-                CAIRN,
-                "redis",
-                SECONDS);
-        Workload writes = data.workload("SET per second", "group", "50 clients, P=16");
-        Workload pause = data.workload("pause after `kill -9` with a node timeout of 2 s, seconds", "group", "kill -9");
-        return table.row("a group of three on one machine", writes.label(), writes.median(CAIRN, RATE), "")
-                .row("", pause.label(), pause.median(CAIRN, SECONDS), "")
-                .markdown();
-    }
-
-    /** Level results show their ranges, because their medians can be far apart. */
-    private static void summarize(
-            ResultTable table, String dataset, Workload row, String own, String peer, String quantity) {
-        String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis: ";
-        Function<String, String> cell =
-                server -> row.isLevel(own, peer, quantity) ? row.range(server, quantity) : row.median(server, quantity);
-        table.row(dataset, row.label(), cell.apply(own), product + cell.apply(peer) + row.level(own, peer, quantity));
     }
 
     private String throughput() {

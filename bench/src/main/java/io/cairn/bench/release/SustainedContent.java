@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The table and the chart of the long steps, and the chart of the README, which is theirs once they are measured.
+ * The table and the chart of the long steps.
  *
  * <p><i>Immutable.</i>
  */
@@ -20,7 +20,6 @@ record SustainedContent(ReportData data) {
     private static final String CAIRN = "cairn";
     private static final String KVROCKS = "kvrocks";
     private static final int MINUTES = 10;
-    private static final String IMAGE = "![Requests per second of Cairn and Kvrocks in each of ten minutes]";
 
     /** Returns whether both steps are complete. */
     boolean isMeasured() {
@@ -45,15 +44,6 @@ record SustainedContent(ReportData data) {
                 label + " at " + offered + " per second without pipelines", "sustained-" + kind, "fixed rate");
     }
 
-    String headline() {
-        String image = isMeasured()
-                ? IMAGE + "(" + CHART_FILE + ")"
-                : "![Requests per second of Cairn and Kvrocks on each kind of application data](docs/reference/applications.svg)";
-        return image + "\n\nThe chart shows half reads and half updates on "
-                + (isMeasured() ? "5.4 GB of text, which both servers compress with LZ4," : "1.1 GB of data")
-                + " in 512 MiB of memory.\n";
-    }
-
     String section() {
         if (!isMeasured()) {
             return "The published results do not include this measurement.\n";
@@ -67,7 +57,8 @@ record SustainedContent(ReportData data) {
             row(table, "", fixedRate("p50 in ms", kind), FigureFile.P50);
             row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
         }
-        return IMAGE + "(sustained.svg)\n\n" + table.markdown();
+        return "![Requests per second of Cairn and Kvrocks in each of ten minutes](sustained.svg)\n\n"
+                + table.markdown();
     }
 
     private static void row(ResultTable table, String kind, Workload row, String quantity) {

@@ -8,6 +8,7 @@ import io.cairn.bench.report.ResultTable;
 import io.cairn.bench.report.Spread;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The workloads in which Cairn is furthest behind Kvrocks. They are selected from the results, so that the README names
@@ -23,17 +24,34 @@ record WeakestRates(List<Workload> workloads) {
     private static final String RATIO = FigureFile.ratio(RATE, KVROCKS);
     private static final int MAX_ROWS = 5;
 
-    String section() {
-        List<Workload> measured = workloads.stream()
+    /** Returns the workload in which Cairn is furthest behind, if it has lost any. */
+    Optional<Workload> weakest() {
+        return lost().stream().findFirst();
+    }
+
+    private List<Workload> measured() {
+        return workloads.stream()
                 .filter(workload -> workload.find(CAIRN, RATIO).isPresent())
                 .toList();
-        List<Workload> decided = measured.stream()
+    }
+
+    private List<Workload> decided() {
+        return measured().stream()
                 .filter(workload -> !workload.isLevel(CAIRN, KVROCKS, RATE))
                 .toList();
-        List<Workload> lost = decided.stream()
+    }
+
+    private List<Workload> lost() {
+        return decided().stream()
                 .filter(workload -> ratio(workload) < 1)
                 .sorted(Comparator.comparingDouble(WeakestRates::ratio))
                 .toList();
+    }
+
+    String section() {
+        List<Workload> measured = measured();
+        List<Workload> decided = decided();
+        List<Workload> lost = lost();
         String count = "Of " + measured.size() + " workloads beyond memory, Cairn is faster in "
                 + (decided.size() - lost.size()) + ", Kvrocks in " + lost.size() + ", and they are level in "
                 + (measured.size() - decided.size()) + ".";

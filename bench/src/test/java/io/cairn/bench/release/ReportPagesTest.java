@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ReportPagesTest {
     private static final String BEGIN = "<!-- cairn-bench report: table -->";
+    private static final String MANUAL = "docs/reference/benchmarks.md";
     private static final String END = "<!-- cairn-bench report: end -->";
     private static final Map<String, String> SECTIONS = Map.of("table", "new\n");
 
@@ -80,7 +81,7 @@ class ReportPagesTest {
     }
 
     @Test
-    void theReadmeShowsTheLongStepsOnlyOnceTheyAreMeasured() throws IOException {
+    void thePagesShowTheLongStepsOnlyOnceTheyAreMeasured() throws IOException {
         Map<String, Spread> figures = Map.of(
                 "text / mix / cairn / requests/s",
                 Spread.of(100, 300),
@@ -96,9 +97,9 @@ class ReportPagesTest {
             assertFalse(
                     ReportPages.all(Scratch.root(), partial).get("README.md").contains("5.4 GB"));
         }
-        assertFalse(before.get("README.md").contains("sustained.svg"));
+        assertFalse(before.get(MANUAL).contains("sustained.svg"));
         assertFalse(before.containsKey(SustainedContent.CHART_FILE));
-        assertTrue(after.get("README.md").contains("sustained.svg"));
+        assertTrue(after.get(MANUAL).contains("sustained.svg"));
         assertTrue(after.get("README.md").contains("of hashes in 512 MiB | reads and updates per second | 200 |"));
         assertFalse(after.get(SustainedContent.CHART_FILE).contains("NaN"));
     }
@@ -119,9 +120,9 @@ class ReportPagesTest {
     @Test
     void marksTheLatencyAtARateThatWasNotSustained() {
         Map<String, Spread> figures = Map.of(
-                "text / fixed rate / cairn / p99 ms",
+                "text / fixed rate / cairn / p50 ms",
                 Spread.of(100, 300),
-                "text / fixed rate / kvrocks / p99 ms",
+                "text / fixed rate / kvrocks / p50 ms",
                 Spread.of(200, 400),
                 "text / fixed rate / cairn / " + FigureFile.UNSUSTAINED,
                 Spread.of(1000));
@@ -133,9 +134,9 @@ class ReportPagesTest {
     @Test
     void theSummaryShowsTheRangesOfLevelResults() {
         Map<String, Spread> figures = Map.of(
-                "text / fixed rate / cairn / p99 ms",
+                "text / fixed rate / cairn / p50 ms",
                 Spread.of(100, 600, 700),
-                "text / fixed rate / kvrocks / p99 ms",
+                "text / fixed rate / kvrocks / p50 ms",
                 Spread.of(110, 120, 900));
         String summary = new ReportContent(sustained(null, figures)).sections().get("summary");
         assertTrue(summary.contains("| 600 (100 to 700) | Kvrocks: 120 (110 to 900), level |"), summary);

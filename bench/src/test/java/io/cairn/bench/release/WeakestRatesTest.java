@@ -32,6 +32,8 @@ class WeakestRatesTest {
                 | lost 70 | 70.0 | 100 | 0.70 |
                 | lost 80 | 80.0 | 100 | 0.80 |
                 """, new WeakestRates(workloads).section());
+        assertEquals(
+                "lost 30", new WeakestRates(workloads).weakest().orElseThrow().label());
     }
 
     @Test

@@ -42,6 +42,7 @@ class ManualIT {
     private static final Set<String> WITH_OWN_TEST = Set.of(
             "docs/operate/backup.md",
             "docs/operate/cluster.md",
+            "docs/operate/group.md",
             "docs/operate/troubleshooting.md",
             "docs/operate/failover.md",
             "docs/operate/memory.md",
@@ -85,9 +86,14 @@ class ManualIT {
 
     @Test
     void readme() throws IOException {
-        examples.before("get trail:2", () -> awaitSuccessor(6381));
         examples.runPage("README.md");
         assertEquals("\"north ridge\"\n", examples.run("redis-cli get trail:1"));
+    }
+
+    @Test
+    void group() throws IOException {
+        examples.before("get trail:2", () -> awaitSuccessor(6381));
+        examples.runPage("docs/operate/group.md");
     }
 
     /** The machine may stall for longer than a connection waits for an election. */
