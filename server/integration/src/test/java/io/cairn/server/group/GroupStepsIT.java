@@ -4,13 +4,13 @@ import static io.cairn.server.group.GroupIT.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.NumberedKeys;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.StickyClient;
@@ -20,7 +20,6 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -170,9 +169,7 @@ class GroupStepsIT {
     @Test
     @Tag("full")
     void worksBesideMembersOfThePreviousRelease() throws Exception {
-        String jar = System.getProperty("cairn.former", "");
-        assumeTrue(!jar.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
-        removePrimaryUnderWrites(Program.jar(Path.of(jar)), Program.jar(Path.of(jar)));
+        removePrimaryUnderWrites(PreviousRelease.program(), PreviousRelease.program());
     }
 
     private void removePrimaryUnderWrites(Program ofPrimary, Program ofReplica) throws Exception {

@@ -10,6 +10,7 @@ import io.cairn.testing.nodes.Links;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.StandaloneGroup;
@@ -29,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.redisson.Redisson;
 import org.redisson.api.RedissonClient;
@@ -38,7 +38,6 @@ import org.redisson.config.Config;
 
 /** Checks that the discovery port and the primary port offer a node only while it can serve. */
 class OfferedNodesIT {
-    private static final String FORMER = "cairn.former";
     private static final String OFFERED = "flags, slave,";
     private static final String DOWN = "flags, s_down,slave,";
 
@@ -131,9 +130,8 @@ class OfferedNodesIT {
 
     @Test
     @Tag("full")
-    @EnabledIfSystemProperty(named = FORMER, matches = ".+", disabledReason = "it needs -D" + FORMER + "=JAR")
     void aMemberOfThePreviousReleaseIsOfferedAndRelays() throws Exception {
-        Node former = add(Program.jar(Path.of(System.getProperty(FORMER))), Presets.NEVER_MILLIS);
+        Node former = add(PreviousRelease.program(), Presets.NEVER_MILLIS);
         Node first = offersOnlyAfterTheResync(former);
         assertEquals("value", ask(former.primaryPort(), "GET", "key"));
         new StandaloneGroup(testbed.nodes()).failOver(former);

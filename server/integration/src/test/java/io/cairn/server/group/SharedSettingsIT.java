@@ -10,6 +10,7 @@ import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
@@ -307,9 +308,8 @@ class SharedSettingsIT {
     @Test
     @Tag("full")
     void healthNamesAMemberThatDoesNotShareUntilItIsUpgraded() throws Exception {
-        String former = System.getProperty("cairn.former", "");
         add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
-        Node old = nodes.get(2).program(former.isEmpty() ? Program.CAIRN : Program.jar(Path.of(former)));
+        Node old = nodes.get(2).program(PreviousRelease.isGiven() ? PreviousRelease.program() : Program.CAIRN);
         nodes.without(old).forEach(node -> node.with(SHARING));
         Node primary = create();
         change(primary);

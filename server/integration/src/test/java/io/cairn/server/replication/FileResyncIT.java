@@ -16,6 +16,7 @@ import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.StandaloneGroup;
@@ -154,7 +155,7 @@ class FileResyncIT {
     @Test
     @Tag("full")
     void fallsBackWithThePreviousRelease() throws IOException {
-        assertFallsBack(testbed.add(VersionOrderIT.former()), node(), "different_release");
+        assertFallsBack(testbed.add(PreviousRelease.program()), node(), "different_release");
     }
 
     private void assertFallsBack(Node primary, Node replica, String reason) throws IOException {

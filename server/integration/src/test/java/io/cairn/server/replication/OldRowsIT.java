@@ -20,6 +20,7 @@ import io.cairn.server.crash.CrashedState;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Nodes without a row cache apply updates with old rows, and are compared with a model and by {@code cairn check}. */
 final class OldRowsIT {
@@ -209,6 +211,32 @@ final class OldRowsIT {
         primary.text("CONFIG", "SET", "wal-old-rows-bytes", "0");
         Await.await("the deletion of the rows", () -> number(primary, BYTES) == 0);
         assertEquals(0, number(primary, "wal_start"));
+    }
+
+    /** Each release gets old rows that it does not know, or lacks some that it knows. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLaggingReplicaCatchesUpWithThePreviousReleaseOnEitherSide(boolean isPrimaryFormer) throws IOException {
+        Program former = PreviousRelease.program();
+        Node primary = node().program(isPrimaryFormer ? former : Program.CAIRN).start();
+        UpdateModel model = model(primary, 1);
+        Node replica = node().program(isPrimaryFormer ? Program.CAIRN : former).startAsReplicaOf(primary);
+        Await.awaitInSync(primary::info, replica::info);
+        replica.stop();
+        for (int i = 0; i < 20; i++) {
+            assertEquals("OK", primary.text("SAVE")); // flushes, so that the next updates read from disk
+            model.update(primary, 20);
+        }
+
+        replica.startAsReplicaOf(primary);
+        Await.awaitInSync(primary::info, replica::info);
+
+        assertEquals("1", Await.field(primary.text("INFO", "stats"), "sync_full"));
+        boolean haveOldRows = primary.text("INFO", "persistence").contains(USED) // since release 1.4
+                && replica.text("INFO", "persistence").contains(USED);
+        assertTrue(!haveOldRows || number(replica, USED) > 0, "the replica has used old rows");
+        assertFalse(replica.log().contains("ignoring replay hints"), replica.log());
+        stopAndCheck(model, replica, primary);
     }
 
     /** The replica's keys have another value of the same length, another expiry time, or are missing. */

@@ -2,10 +2,10 @@ package io.cairn.server.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.nodes.Testbed;
@@ -16,7 +16,6 @@ import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -96,8 +95,8 @@ class VersionOrderIT {
     @ValueSource(booleans = {false, true})
     @Tag("full")
     void resumesWithThePreviousReleaseOnEitherSide(boolean isPrimaryOlder) throws IOException {
-        Node primary = filled(start(isPrimaryOlder ? former() : Program.IN_PROCESS));
-        Node replica = start(isPrimaryOlder ? Program.IN_PROCESS : former());
+        Node primary = filled(start(isPrimaryOlder ? PreviousRelease.program() : Program.IN_PROCESS));
+        Node replica = start(isPrimaryOlder ? Program.IN_PROCESS : PreviousRelease.program());
         Relay link = interrupted(primary, replica);
         link.cut();
         link.forwardAll();
@@ -111,10 +110,10 @@ class VersionOrderIT {
     @Tag("full")
     void completesAfterTheReplicaHasChangedItsRelease(boolean isUpgrade) throws IOException {
         Node primary = filled(start(Program.IN_PROCESS));
-        Node replica = start(isUpgrade ? former() : Program.CAIRN);
+        Node replica = start(isUpgrade ? PreviousRelease.program() : Program.CAIRN);
         interrupted(primary, replica);
         replica.kill();
-        replica.program(isUpgrade ? Program.CAIRN : former()).startAsReplicaOf(primary);
+        replica.program(isUpgrade ? Program.CAIRN : PreviousRelease.program()).startAsReplicaOf(primary);
         assertCopied(primary, replica);
         assertTrue(!isUpgrade || replica.field("link_full_resumed").equals("1"), replica.info());
     }
@@ -127,11 +126,5 @@ class VersionOrderIT {
                 "most of the snapshot",
                 () -> replica.field("master_sync_read_bytes").matches("24[0-9]{5}"));
         return link;
-    }
-
-    static Program former() {
-        String jar = System.getProperty("cairn.former", "");
-        assumeTrue(!jar.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
-        return Program.jar(Path.of(jar));
     }
 }

@@ -3,19 +3,20 @@ package io.cairn.server.upgrade;
 import static io.cairn.testing.nodes.Program.CAIRN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.NumberedKeys;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.StickyClient;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.nodes.TrackingWriter;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,13 +27,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Upgrades a shard or a group of three nodes one at a time under writes, from the executable jar of the previous release.
- * {@code -Dcairn.former=JAR} names that jar, which is too large to be part of the sources.
- */
+/** Upgrades three nodes from the {@link PreviousRelease} one at a time under writes, and follows the steps for a downgrade. */
 class RollingUpgradeIT {
-    private static final String FORMER_JAR = System.getProperty("cairn.former", "");
-
     @RegisterExtension
     final Testbed testbed = new Testbed();
 
@@ -52,7 +48,7 @@ class RollingUpgradeIT {
     /** Returns the primary once both replicas count. */
     private Node awaitPrimary() throws IOException {
         return testbed.nodes().awaitOne("a primary with two replicas", node -> {
-            String info = node.info();
+            String info = node.ask("INFO", "replication"); // a failover closes the connections of clients
             return info.contains("role:master") && info.contains("counting_replicas:2");
         });
     }
@@ -65,40 +61,70 @@ class RollingUpgradeIT {
         return primary;
     }
 
-    private void upgrade(Node node) throws IOException {
+    private void replace(Node node, Program program) throws IOException {
         requireNoFullResync();
         node.stop();
         fullResyncs.put(node, "0");
-        node.program(CAIRN).start();
-    }
-
-    private static Program release() {
-        assumeTrue(!FORMER_JAR.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
-        return Program.jar(Path.of(FORMER_JAR));
+        node.program(program).start();
     }
 
     @Test
     void losesNoWriteAndNeedsNoFullResync() throws IOException {
-        NodeGroup nodes = testbed.add(3, release(), "--cluster-enabled", "yes", "--min-replicas-to-ack", "1")
+        NodeGroup nodes = testbed.add(
+                        3, PreviousRelease.program(), "--cluster-enabled", "yes", "--min-replicas-to-ack", "1")
                 .start();
         CommandRun.of("cluster", "create", nodes.get(0), nodes.get(1), nodes.get(2))
                 .exited(0);
-        upgradeUnderWrites(nodes);
+        replaceUnderWrites(nodes, CAIRN);
     }
 
     /** Groups exist since release 1.2. */
     @Test
     void aGroupLosesNoWriteAndNeedsNoFullResync() throws IOException {
-        NodeGroup nodes = testbed.add(3, release(), Presets.group(15_000)).start();
+        NodeGroup nodes =
+                testbed.add(3, PreviousRelease.program(), Presets.group(15_000)).start();
         StandaloneGroup.create(nodes).awaitHealthy();
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
-        upgradeUnderWrites(nodes);
+        replaceUnderWrites(nodes, CAIRN);
+    }
+
+    @Test
+    void aGroupGoesBackInTheSameWay() throws IOException {
+        Program release = PreviousRelease.program();
+        NodeGroup nodes = testbed.add(3, CAIRN, Presets.group(15_000)).start();
+        StandaloneGroup.create(nodes).awaitHealthy();
+        nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
+        replaceUnderWrites(nodes, release);
+    }
+
+    @Test
+    void aPasswordThatWasSavedAsAHashStillAppliesAfterTheStepForADowngrade() throws IOException {
+        Program release = PreviousRelease.program();
+        Path users = Files.writeString(testbed.directory().resolve("users.acl"), "user reader on nopass ~* +get\n");
+        Path file = Files.writeString(
+                testbed.directory().resolve("cairn.conf"), "aclfile " + users + "\nrequirepass first\n");
+        Node node = testbed.add(CAIRN).withFile(file);
+        node.logInAs("default", "first");
+        assertEquals("OK", node.start().text("SET", "key", "value"));
+        assertEquals("OK", node.text("ACL", "SETUSER", "default", "resetpass", ">second"));
+        node.logInAs("default", "second");
+        assertEquals("OK", node.text("CONFIG", "REWRITE"));
+        node.stop();
+
+        String rewritten = Files.readString(file);
+        assertTrue(rewritten.contains("requirepass-hashes"), rewritten);
+        Files.writeString(file, rewritten.replaceAll("(?m)^requirepass-hashes .*$", "requirepass second"));
+        assertEquals("value", node.program(release).start().text("GET", "key"));
+        try (RespClient client = new RespClient(node.port())) {
+            assertTrue(String.valueOf(client.call("GET", "key")).contains("NOAUTH"));
+            assertTrue(String.valueOf(client.call("AUTH", "first")).contains("WRONGPASS"));
+        }
     }
 
     /** The files come from flushes, ingestion and compaction, and include a blob file. */
     @Test
     void thePreviousReleaseReadsTheFilesOfThisOne() throws IOException {
-        Program release = release();
+        Program release = PreviousRelease.program();
         Node node = testbed.add(1, CAIRN, "--rocksdb-write-buffer-bytes", "1mb")
                 .start()
                 .get(0);
@@ -127,7 +153,7 @@ class RollingUpgradeIT {
         return sum;
     }
 
-    private void upgradeUnderWrites(NodeGroup nodes) throws IOException {
+    private void replaceUnderWrites(NodeGroup nodes, Program program) throws IOException {
         nodes.awaitInSync(2);
         for (Node node : nodes) {
             fullResyncs.put(node, countFullResyncs(node));
@@ -137,7 +163,7 @@ class RollingUpgradeIT {
             Node former = awaitWrites(writer);
             List<Node> replicas = nodes.without(former);
             for (Node replica : replicas) {
-                upgrade(replica);
+                replace(replica, program);
                 awaitWrites(writer);
             }
             assertEquals("OK", replicas.get(0).call(former.busCommand(), "FAILOVER"));
@@ -149,7 +175,7 @@ class RollingUpgradeIT {
             String reply = mixed.reply("JSON.SET", "document", "$", "{}");
             assertTrue(reply.startsWith(lacksJson ? "Failure" : "OK"), reply);
             CommandRun.of("check-replicas", "-p", mixed.port()).exited(0);
-            upgrade(former);
+            replace(former, program);
             awaitWrites(writer).awaitReply("OK", "JSON.SET", "document", "$", "{}");
         }
         Node primary = awaitPrimary();

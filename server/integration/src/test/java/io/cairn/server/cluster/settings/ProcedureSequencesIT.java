@@ -2,11 +2,11 @@ package io.cairn.server.cluster.settings;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.RespClient;
@@ -111,9 +111,7 @@ class ProcedureSequencesIT {
     @Test
     @Tag("full")
     void sharesWithThePreviousReleaseDuringAnUpgrade() throws IOException {
-        String jar = System.getProperty("cairn.former", "");
-        assumeFalse(jar.isEmpty(), "-Dcairn.former does not name the jar of the previous release");
-        RealGroup group = real(Program.jar(Path.of(jar)));
+        RealGroup group = real(PreviousRelease.program());
         List<Machine> machines = create(group);
         OneServer model = new OneServer();
         model.directive = "7";
