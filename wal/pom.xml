@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>cairn</artifactId>
-    <version>1.4.0</version>
+    <version>1.5.0</version>
   </parent>
 
   <artifactId>wal</artifactId>
