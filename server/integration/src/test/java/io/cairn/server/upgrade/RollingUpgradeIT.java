@@ -121,6 +121,50 @@ class RollingUpgradeIT {
         }
     }
 
+    /** These are the steps for release 1.3, which refuses the file of the shared settings. They suit later ones too. */
+    @Test
+    void aGroupKeepsItsSharedSettingsThroughTheStepsForADowngrade() throws IOException {
+        Program release = PreviousRelease.program();
+        NodeGroup nodes = testbed.add(3, CAIRN, Presets.group(15_000));
+        for (Node node : nodes) {
+            String name = "node-" + node.port();
+            Path users = Files.writeString(testbed.directory().resolve(name + ".acl"), "user retired on >old\n");
+            node.withFile(Files.writeString(
+                    testbed.directory().resolve(name + ".conf"), "aclfile " + users + "\ngroup-share-settings yes\n"));
+        }
+        StandaloneGroup group = StandaloneGroup.create(nodes.start());
+        Node primary = group.awaitHealthy();
+        assertEquals("OK", primary.text("SET", "key", "value"));
+        assertEquals("OK", primary.text("CONFIG", "SET", "notify-keyspace-events", "Ex"));
+        assertEquals("OK", primary.text("ACL", "SETUSER", "application", "on", ">secret", "~*", "+@all"));
+        assertEquals(1L, primary.call("ACL", "DELUSER", "retired"));
+        for (Node node : nodes) {
+            node.awaitReply("[application, default]", "ACL", "USERS");
+            assertEquals("OK", node.text("CONFIG", "REWRITE"));
+            assertEquals("OK", node.text("ACL", "SAVE"));
+        }
+
+        for (String shares : List.of("no", "yes")) {
+            for (Node node : nodes) {
+                node.stop();
+                if (shares.equals("no")) {
+                    Files.delete(node.directory().resolve("group-settings"));
+                }
+                node.program(release).start("--group-share-settings", shares);
+                awaitPrimary();
+                assertEquals("[application, default]", node.text("ACL", "USERS"));
+                assertEquals("[notify-keyspace-events, xE]", node.text("CONFIG", "GET", "notify-keyspace-events"));
+            }
+        }
+        primary = group.awaitHealthy();
+        assertEquals("value", primary.text("GET", "key"));
+        assertEquals("OK", primary.text("ACL", "SETUSER", "later"));
+        for (Node node : nodes) {
+            node.awaitReply("[application, default, later]", "ACL", "USERS");
+            assertEquals("OK", node.text("AUTH", "application", "secret"));
+        }
+    }
+
     /** The files come from flushes, ingestion and compaction, and include a blob file. */
     @Test
     void thePreviousReleaseReadsTheFilesOfThisOne() throws IOException {
