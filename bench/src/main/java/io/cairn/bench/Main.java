@@ -23,6 +23,7 @@ import io.cairn.bench.scale.LocksCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SearchCommand;
 import io.cairn.bench.scale.SlowDiskCommand;
+import io.cairn.bench.scale.SteadyStateCommand;
 import io.cairn.bench.scale.SustainedCommand;
 import io.cairn.bench.soak.SoakCommand;
 import java.util.HashMap;
@@ -53,6 +54,7 @@ import picocli.CommandLine.Model.OptionSpec;
             ScaleCommand.class,
             ApplicationsCommand.class,
             SustainedCommand.class,
+            SteadyStateCommand.class,
             SlowDiskCommand.class,
             EvictionCommand.class,
             SearchCommand.class,

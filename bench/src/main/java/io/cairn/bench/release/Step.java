@@ -13,6 +13,9 @@ import java.util.Set;
  * @param keepsDatasets whether the benchmark gets the shared directory as {@code --data}
  */
 record Step(String name, String command, boolean keepsDatasets) {
+    /** How often the step {@code steady-state} overwrites its data. */
+    static final int PASSES = 6;
+
     private static final String ROUNDS = " --rounds 3 --seconds 10 --warmup 40";
     private static final String MIXES = "--parts zipf,uniform";
     private static final String RESYNCS_AND_MIXES =
@@ -23,6 +26,7 @@ record Step(String name, String command, boolean keepsDatasets) {
     static final List<Step> ALL = List.of(
             sustained("sessions"),
             sustained("hashes"),
+            new Step("steady-state", "steady-state --kind sessions --keys 1100000 --passes " + PASSES, false),
             new Step(
                     "memory",
                     "compare --modes disk,memory-wal,redis-8.6,valkey-9.1 --keys 1000000 --latency 20000"

@@ -7,9 +7,10 @@ import io.cairn.bench.report.ResultTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
- * The table and the chart of the long steps.
+ * The tables and the chart of the long steps.
  *
  * <p><i>Immutable.</i>
  */
@@ -19,6 +20,7 @@ record SustainedContent(ReportData data) {
     private static final List<String> KINDS = List.of("sessions", "hashes");
     private static final String CAIRN = "cairn";
     private static final String KVROCKS = "kvrocks";
+    private static final String PEAK_SIZE = "peak size of the data files, GB";
     private static final int MINUTES = 10;
 
     /** Returns whether both steps are complete. */
@@ -53,7 +55,7 @@ record SustainedContent(ReportData data) {
             row(table, kind, mix("requests per second", kind), FigureFile.RATE);
             row(table, "", mix("CPU time per request, µs", kind), FigureFile.CPU);
             row(table, "", mix(FigureFile.AMPLIFICATION, kind), FigureFile.AMPLIFICATION);
-            row(table, "", mix("peak size of the data files, GB", kind), FigureFile.FILES);
+            row(table, "", mix(PEAK_SIZE, kind), FigureFile.FILES);
             row(table, "", fixedRate("p50 in ms", kind), FigureFile.P50);
             row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
         }
@@ -67,6 +69,32 @@ record SustainedContent(ReportData data) {
                 row.label(),
                 row.range(CAIRN, quantity),
                 row.range(KVROCKS, quantity) + row.level(CAIRN, KVROCKS, quantity));
+    }
+
+    /** Has a column for each pass, so that a reader sees whether the figures have levelled off. */
+    String steadyState() {
+        List<String> passes = IntStream.rangeClosed(1, Step.PASSES)
+                .mapToObj(pass -> "pass " + pass)
+                .toList();
+        ResultTable table = new ResultTable(
+                "",
+                Stream.concat(Stream.of("measurement", "server"), passes.stream())
+                        .toArray(String[]::new));
+        for (String quantity : List.of(FigureFile.AMPLIFICATION, FigureFile.FILES, FigureFile.RATE)) {
+            String label = switch (quantity) {
+                case FigureFile.FILES -> PEAK_SIZE;
+                case FigureFile.RATE -> "updates per second";
+                default -> quantity;
+            };
+            for (String server : List.of(CAIRN, KVROCKS)) {
+                List<String> cells =
+                        new ArrayList<>(server.equals(CAIRN) ? List.of(label, "Cairn") : List.of("", "Kvrocks"));
+                passes.forEach(pass ->
+                        cells.add(data.workload("", "steady-state", pass).median(server, quantity)));
+                table.row(cells);
+            }
+        }
+        return table.markdown();
     }
 
     String chart() {

@@ -1,7 +1,6 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.process.Product;
-import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
@@ -24,7 +23,7 @@ import picocli.CommandLine.Option;
         description = "Measures minutes of reads and updates on compressible text of ten times the memory, beside"
                 + " Kvrocks: the rate of each round, write amplification, disk space, and latency at a fixed rate.")
 public final class SustainedCommand extends Benchmark {
-    private static final Node.Clients PIPELINED = new Node.Clients(50, 16);
+    private static final Node.Clients PIPELINED = TextComparison.CLIENTS;
     private static final int LATENCY_ROUNDS = 3;
     private static final int LATENCY_ATTEMPTS = 3;
 
@@ -67,15 +66,9 @@ public final class SustainedCommand extends Benchmark {
     }
 
     private void compare(Testbed testbed, TextDataset data) throws IOException, InterruptedException {
-        List<Product> products =
-                options.products().stream().map(SustainedCommand::withLz4).toList();
-        for (Product product : products) {
-            // Cairn's bulk load compresses all files. Kvrocks would move some to its last level uncompressed.
-            testbed.directory(
-                    product.isCairn() ? product : product.with("--rocksdb.compression_start_level", "0"), data);
-        }
-        WorkerTrial trial = new WorkerTrial(testbed, SlowDisk.LOCAL, testbed.megabytes(), PIPELINED, data.mix());
-        trial.compare(products, data, nodes -> {
+        TextComparison comparison = new TextComparison(testbed, data);
+        List<Product> products = comparison.products();
+        comparison.run(data.mix(), nodes -> {
             nodes.run(1, node -> {
                 node.awaitKeyFilter();
                 return node.measure(PIPELINED, options.warmupSeconds(node.product()), data.mix());
@@ -102,16 +95,6 @@ public final class SustainedCommand extends Benchmark {
         });
     }
 
-    /** Gives both servers the same algorithm, and Cairn's rule that the first two levels are not compressed. */
-    private static Product withLz4(Product product) {
-        if (product.options().contains("--rocksdb-compression")) {
-            return product; // --directive has chosen another
-        }
-        return product.isCairn()
-                ? product.with("--rocksdb-compression", "lz4")
-                : product.with("--rocksdb.compression", "lz4", "--rocksdb.compression_start_level", "2");
-    }
-
     private static void summarize(Testbed testbed, Product product, TextDataset data, List<Round> results) {
         List<Measurement> all = results.stream().map(Round::requests).toList();
         for (int i = 0; i < all.size(); i++) {
@@ -125,7 +108,7 @@ public final class SustainedCommand extends Benchmark {
         Spread cpu = Measurement.meanCpuMicros(all);
         long writtenBytes =
                 all.stream().mapToLong(round -> round.usage().writtenBytes()).sum();
-        double amplification = writtenBytes / data.updatedBytes(Measurement.requests(all));
+        double amplification = writtenBytes / data.updatedBytes(Measurement.requests(all) / 2);
         double gigabytes = Spread.of(results, round -> round.peakBytes() / 1e9).max();
         testbed.print(product, "all rounds", "%,.0f/s, %.1f µs CPU per request", rate.median(), cpu.median());
         testbed.print(

@@ -74,20 +74,30 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
                 : update(keys.any(random), random);
     }
 
+    /** Generates updates of uniformly chosen keys. */
+    Traffic.Generator updates() {
+        return (sequence, random) -> update(keys.any(random), random);
+    }
+
+    /** Returns the number of updates that replace as many values or fields as the dataset has. */
+    long updatesPerPass() {
+        return keys.count() * (kind == Kind.HASHES ? DataKind.ELEMENTS : 1);
+    }
+
     private byte[][] update(byte[] key, SplittableRandom random) {
         return kind == Kind.RENEWED_SESSIONS
                 ? DataKind.RENEWED_SESSIONS.update(key, random)
                 : write(key, random.nextInt(DataKind.ELEMENTS), 1, random);
     }
 
-    /** Returns the size of the keys, fields and values that a number of requests of the mix write on average. */
-    double updatedBytes(long requests) {
+    /** Returns the size of the keys, fields and values that a number of updates write. */
+    double updatedBytes(long updates) {
         int bytes = switch (kind) {
             case SESSIONS -> VALUE_BYTES;
             case HASHES -> DataKind.field(0).length + DataKind.ELEMENT_BYTES;
             case RENEWED_SESSIONS -> Long.BYTES;
         };
-        return requests / 2.0 * (Names.BYTES + bytes);
+        return (double) updates * (Names.BYTES + bytes);
     }
 
     /** Returns the write of a session, or of consecutive fields of a hash. */

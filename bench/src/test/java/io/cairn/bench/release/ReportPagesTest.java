@@ -105,6 +105,19 @@ class ReportPagesTest {
     }
 
     @Test
+    void theSteadyStateHasAColumnForEachPass() {
+        Map<String, Spread> figures = Map.of(
+                "text / pass 2 / cairn / " + FigureFile.AMPLIFICATION,
+                Spread.of(7),
+                "text / pass 1 / kvrocks / " + FigureFile.AMPLIFICATION,
+                Spread.of(9));
+        String table =
+                new SustainedContent(new ReportData(Map.of("steady-state", result("1", null, figures)))).steadyState();
+        assertTrue(table.contains("| Cairn | not measured | 7.00 | not measured |"), table);
+        assertTrue(table.contains("| Kvrocks | 9.00 | not measured |"), table);
+    }
+
+    @Test
     void aLossOfEveryPairedRoundIsNotLevel() {
         Spread low = Spread.of(10, 20, 30);
         Spread high = Spread.of(15, 25, 35);

@@ -249,6 +249,13 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void overwritesTextInPassesBesideKvrocks() {
+        String printed = print("steady-state --memory 0 --keys 500 --passes 2 --warmup 0");
+        assertEquals(4, count(printed, "\\| pass [12] .* bytes written per byte of updates"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void kvrocksStartsEachFullResyncWithoutAnOldCheckpoint() {
         String printed = print("applications --servers kvrocks --memory 0 --kinds hashes --parts partial --keys 500"
                 + " --missed-writes 100 --resync-rounds 2 --warmup 0");
@@ -322,6 +329,7 @@ class RunnerIT {
                 "applications --rounds 0",
                 "group --rounds 0",
                 "sustained --rounds 0",
+                "steady-state --passes 0",
                 "locks --pipelines 0",
                 "report --steps unknown",
                 "report --render --steps group",
