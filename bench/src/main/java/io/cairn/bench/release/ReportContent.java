@@ -127,6 +127,7 @@ record ReportContent(ReportData data) {
         List<Workload> all = new ArrayList<>();
         SustainedContent sustained = new SustainedContent(data);
         sustained.measuredKinds().forEach(kind -> all.add(sustained.mix(kind + ", ten times the memory", kind)));
+        all.add(data.workload("sessions, only updates", "steady-state", "updates"));
         smallKeys().forEach(row -> all.add(row.qualified("small values")));
         kinds("", ZIPF).forEach(row -> all.add(row.qualified("Zipf distribution")));
         kinds("", UNIFORM).forEach(row -> all.add(row.qualified("uniform distribution")));

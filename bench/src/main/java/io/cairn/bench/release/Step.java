@@ -26,7 +26,8 @@ record Step(String name, String command, boolean keepsDatasets) {
     static final List<Step> ALL = List.of(
             sustained("sessions"),
             sustained("hashes"),
-            new Step("steady-state", "steady-state --kind sessions --keys 1100000 --passes " + PASSES, false),
+            new Step(
+                    "steady-state", "steady-state --kind sessions --keys 1100000 --warmup 5 --passes " + PASSES, false),
             new Step(
                     "memory",
                     "compare --modes disk,memory-wal,redis-8.6,valkey-9.1 --keys 1000000 --latency 20000"
@@ -117,7 +118,7 @@ record Step(String name, String command, boolean keepsDatasets) {
 
     /** Returns whether the benchmark loads datasets that must be deleted even if it fails or is killed. */
     boolean discardsDatasets() {
-        return arguments().get(0).equals("sustained");
+        return Set.of("sustained", "steady-state").contains(arguments().get(0));
     }
 
     /** Returns whether the benchmark also writes an HTML report. */

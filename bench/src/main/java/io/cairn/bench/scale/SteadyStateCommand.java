@@ -1,9 +1,11 @@
 package io.cairn.bench.scale;
 
+import io.cairn.bench.process.Product;
 import io.cairn.bench.report.Benchmark;
 import io.cairn.bench.report.FigureFile;
 import io.cairn.bench.report.Spread;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.atomic.LongAccumulator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,26 +35,36 @@ public final class SteadyStateCommand extends Benchmark {
     @Mixin
     private TestbedOptions options = new TestbedOptions();
 
+    private record Pass(Measurement updates, double amplification, double peakGigabytes) {}
+
     /** Lets the servers take turns, one pass at a time. */
     @Override
     public Integer call() throws IOException, InterruptedException {
         require(keys >= 1 && passes >= 1, "--keys and --passes must be at least 1");
         require(!options.products().isEmpty(), "no server is selected");
-        TextDataset data = new TextDataset(kind, new Names("data:", keys));
         try (Testbed testbed = new Testbed(options, output())) {
-            testbed.runTogether(
-                    "text-" + kind + "-" + keys,
-                    () -> new TextComparison(testbed, data).run(data.updates(), nodes -> {
-                        for (int pass = 1; pass <= passes; pass++) {
-                            String name = "pass " + pass;
-                            nodes.run(1, node -> overwrite(testbed, name, node, data));
-                        }
-                    }));
+            TextDataset data = new TextDataset(kind, new Names("data:", keys));
+            testbed.runTogether("text-" + kind + "-" + keys, () -> compare(testbed, data));
             return testbed.status();
         }
     }
 
-    private static Measurement overwrite(Testbed testbed, String pass, Node node, TextDataset data)
+    private void compare(Testbed testbed, TextDataset data) throws IOException, InterruptedException {
+        TextComparison comparison = new TextComparison(testbed, data);
+        comparison.run(data.updates(), nodes -> {
+            List<List<Pass>> results = nodes.run(passes, node -> overwrite(testbed, node, data));
+            for (int i = 0; i < results.size(); i++) {
+                save(testbed, comparison.products().get(i), results.get(i));
+            }
+            nodes.print(
+                    "updates",
+                    results.stream()
+                            .map(own -> own.stream().map(Pass::updates).toList())
+                            .toList());
+        });
+    }
+
+    private static Pass overwrite(Testbed testbed, Node node, TextDataset data)
             throws IOException, InterruptedException {
         LongAccumulator peakBytes = new LongAccumulator(Math::max, 0);
         Measurement updates = node.complete(
@@ -60,20 +72,27 @@ public final class SteadyStateCommand extends Benchmark {
                 data.updatesPerPass(),
                 data.updates(),
                 () -> peakBytes.accumulate(Datasets.tableBytes(node.server().directory())));
-        double amplification = updates.usage().writtenBytes()
-                / data.updatedBytes(updates.outcome().done());
-        double gigabytes = peakBytes.get() / 1e9;
+        double updatedBytes = data.updatedBytes(updates.outcome().done());
+        Pass pass = new Pass(updates, updates.usage().writtenBytes() / updatedBytes, peakBytes.get() / 1e9);
         testbed.print(
                 node.product(),
-                pass,
+                "pass",
                 "%.1f %s; files of up to %.2f GB; %s",
-                amplification,
+                pass.amplification(),
                 FigureFile.AMPLIFICATION,
-                gigabytes,
+                pass.peakGigabytes(),
                 updates);
-        testbed.save(node.product(), pass, FigureFile.AMPLIFICATION, Spread.of(amplification));
-        testbed.save(node.product(), pass, FigureFile.FILES, Spread.of(gigabytes));
-        testbed.save(node.product(), pass, FigureFile.RATE, Spread.of(updates.perSecond()));
-        return updates;
+        return pass;
+    }
+
+    private static void save(Testbed testbed, Product product, List<Pass> results) {
+        for (int i = 0; i < results.size(); i++) {
+            Pass pass = results.get(i);
+            String name = "pass " + (i + 1);
+            testbed.save(product, name, FigureFile.AMPLIFICATION, Spread.of(pass.amplification()));
+            testbed.save(product, name, FigureFile.FILES, Spread.of(pass.peakGigabytes()));
+            testbed.save(
+                    product, name, FigureFile.RATE, Spread.of(pass.updates().perSecond()));
+        }
     }
 }

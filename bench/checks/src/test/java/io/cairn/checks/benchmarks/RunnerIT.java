@@ -251,7 +251,7 @@ class RunnerIT {
     @Tag("full")
     void overwritesTextInPassesBesideKvrocks() {
         String printed = print("steady-state --memory 0 --keys 500 --passes 2 --warmup 0");
-        assertEquals(4, count(printed, "\\| pass [12] .* bytes written per byte of updates"), printed);
+        assertEquals(4, count(printed, "\\| pass .* bytes written per byte of updates"), printed);
     }
 
     @Test
