@@ -88,13 +88,18 @@ class RollingUpgradeIT {
         replaceUnderWrites(nodes, CAIRN);
     }
 
+    /** Releases from 1.4 on read the file of the shared settings. */
     @Test
     void aGroupGoesBackInTheSameWay() throws IOException {
         Program release = PreviousRelease.program();
-        NodeGroup nodes = testbed.add(3, CAIRN, Presets.group(15_000)).start();
-        StandaloneGroup.create(nodes).awaitHealthy();
+        NodeGroup nodes = testbed.add(3, CAIRN, Presets.group(15_000, "--group-share-settings", "yes"))
+                .start();
+        assertEquals("OK", StandaloneGroup.create(nodes).awaitHealthy().text("ACL", "SETUSER", "shared"));
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
         replaceUnderWrites(nodes, release);
+        for (Node node : nodes) {
+            assertEquals("[default, shared]", node.text("ACL", "USERS"));
+        }
     }
 
     @Test
@@ -162,6 +167,7 @@ class RollingUpgradeIT {
         for (Node node : nodes) {
             node.awaitReply("[application, default, later]", "ACL", "USERS");
             assertEquals("OK", node.text("AUTH", "application", "secret"));
+            assertEquals("[notify-keyspace-events, xE]", node.text("CONFIG", "GET", "notify-keyspace-events"));
         }
     }
 
