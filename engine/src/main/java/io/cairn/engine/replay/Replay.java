@@ -115,17 +115,19 @@ public final class Replay implements Closeable {
      * @throws ProtocolException if the log contains something that is not a command
      */
     public boolean applyChunk(long maxBytes) throws IOException {
-        ReplayPass pass = optimized == null ? open(true) : optimized;
-        optimized = pass;
-        long until = pass.committed() + maxBytes;
+        if (optimized == null) {
+            optimized = open(true);
+        }
+        long until = optimized.committed() + maxBytes;
         try {
-            pass.applyUntil(until);
+            optimized.applyUntil(until);
         } catch (RuntimeException | Error e) {
             if (!mayBeDueToOptimization(e)) {
                 throw e;
             }
-            close();
-            fallBack(until, pass.executed(), e);
+            long failedAt = optimized.executed();
+            close(); // Nothing may refer to the failed pass, because the heap must hold its commands a second time.
+            fallBack(until, failedAt, e);
         }
         return appliedOffset() < log.end();
     }

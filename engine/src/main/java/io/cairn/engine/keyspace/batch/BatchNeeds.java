@@ -438,5 +438,6 @@ public final class BatchNeeds {
             sharedBytes = 0;
         }
         heapBytes = 0;
+        reserveReplayed = bytes -> {}; // It refers to the applier, and so to the commands of a failed unit.
     }
 }

@@ -366,7 +366,6 @@ final class SmallHeapIT {
 
     /** The argument and the rows of the second document fit into the heap, but not its parsed text as well. */
     @Test
-    @Tag("full")
     void stopsAtAJsonDocumentThatIsTooLargeToParse() throws Exception {
         try (RunningServer server = RunningServer.start();
                 RemoteSubject primary = new RemoteSubject(server.port())) {
