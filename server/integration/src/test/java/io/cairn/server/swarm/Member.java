@@ -39,14 +39,17 @@ final class Member {
     private final Path controlsFile;
     private final Path trace;
     private final Random random;
+    private final boolean needsMaxDisk;
     private final Consumer<String> history;
     private Path archive;
 
     /**
      * @param trace the file to which its replays append their mechanisms
+     * @param needsMaxDisk whether each start on disk sets {@code maxdisk}, rather than only some
      * @param history receives a description of each start
      */
-    Member(Testbed testbed, Path trace, Random random, Consumer<String> history) throws IOException {
+    Member(Testbed testbed, Path trace, Random random, boolean needsMaxDisk, Consumer<String> history)
+            throws IOException {
         this.node =
                 testbed.add(Program.CAIRN, "--save", "", "--shutdown-timeout", "0", "--archive-shutdown-timeout", "0");
         this.home = testbed.directory();
@@ -55,6 +58,7 @@ final class Member {
         this.archive = Files.createTempDirectory(home, "archive");
         this.trace = trace;
         this.random = random;
+        this.needsMaxDisk = needsMaxDisk;
         this.history = history;
     }
 
@@ -69,7 +73,7 @@ final class Member {
                 wipe();
             }
         }
-        NodeDraw draw = NodeDraw.of(random, isInMemory);
+        NodeDraw draw = NodeDraw.of(random, isInMemory, needsMaxDisk);
         history.accept("starting " + node + " with " + String.join(" ", draw.options()) + " "
                 + String.join(" ", draw.directives()));
         List<String> options = options(draw);
@@ -152,7 +156,7 @@ final class Member {
                         && !primary.infoOr("backup_last_time", "").equals("0"));
         CommandRun.of("backup", "flush", "-h", "127.0.0.1", "-p", primary.node.port())
                 .exited(0);
-        NodeDraw draw = NodeDraw.of(random, false);
+        NodeDraw draw = NodeDraw.of(random, false, needsMaxDisk);
         history.accept("restoring with " + String.join(" ", draw.options()));
         List<String> arguments = List.of(
                 "backup",

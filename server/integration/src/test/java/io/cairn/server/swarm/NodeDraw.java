@@ -11,7 +11,7 @@ import java.util.Random;
  * @param options those of the JVM
  */
 record NodeDraw(List<String> options, List<String> directives) {
-    static NodeDraw of(Random random, boolean isInMemory) {
+    static NodeDraw of(Random random, boolean isInMemory, boolean needsMaxDisk) {
         List<String> options = new ArrayList<>();
         options.add("-Xmx" + (isInMemory ? "256m" : oneOf(random, "64m", "96m", "256m")));
         for (Switch each : Switch.values()) {
@@ -29,7 +29,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         draw(random, directives, "repl-full-sync-format", "rdb", "files");
         draw(random, directives, "disk-threads", "0", "1", "4");
         draw(random, directives, "io-threads", "1", "2");
-        draw(random, directives, "maxdisk", !isInMemory && random.nextInt(6) == 0 ? "1gb" : "0");
+        draw(random, directives, "maxdisk", !isInMemory && (needsMaxDisk || random.nextInt(10) == 0) ? "1gb" : "0");
         if (random.nextBoolean()) { // A resync copies files only between nodes with the same limits.
             draw(random, directives, "rocksdb-compression", "auto", "lz4-early");
             draw(random, directives, "hash-max-listpack-entries", "0", "16", "512");

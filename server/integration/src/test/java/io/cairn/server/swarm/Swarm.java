@@ -40,8 +40,9 @@ final class Swarm {
         reference = new Reference(testbed);
         writes = new Writes(
                 random, () -> hourMillis + TTL_HOURS.get(random.nextInt(TTL_HOURS.size())) * HOUR_MILLIS - 60_000);
-        primary = new Member(testbed, trace, random, LOG::info);
-        replica = new Member(testbed, trace, random, LOG::info);
+        boolean bothHaveMaxDisk = random.nextInt(8) == 0; // as the manual advises; separate draws would rarely agree
+        primary = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info);
+        replica = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info);
     }
 
     void run(int rounds) throws IOException, InterruptedException {
