@@ -182,6 +182,11 @@ public final class RequestDecoder {
         return state == State.BODY ? bodyBytes - bodyFilled : 0;
     }
 
+    /** Returns the input that would complete the argument at which the decoder has stopped, with its terminator. */
+    public long stoppedBytes() {
+        return state == State.STOPPED ? bodyBytes - bodyFilled + 2L : 0;
+    }
+
     /**
      * Allocates the current argument at its full size. Call it when the memory is available and the whole argument is
      * certain to arrive.

@@ -85,7 +85,7 @@ final class ClientRun {
 
         /** Whether the request still runs after the client has disconnected. */
         boolean outlivesClient() {
-            return this == READY || this == THROTTLED || isOffloaded();
+            return this == READY || this == TOO_LARGE || this == THROTTLED || isOffloaded();
         }
 
         boolean isOffloaded() {
@@ -197,8 +197,11 @@ final class ClientRun {
 
     /** Whether decoding can continue with a request that the decoder suspended for lack of a heap reservation. */
     private boolean canResumeDecoding() {
-        if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || !connection.isOpen() || mustWait()) {
+        if (state != State.RUNNING || requestQueue.decoder().excessBytes() == 0 || mustWait()) {
             return false;
+        }
+        if (!connection.isOpen()) {
+            return requestQueue.allowBuffered();
         }
         if (reservation.grant(loop.heapBudget().isTight(), this::resumeDecoding)) {
             return true;
@@ -208,10 +211,8 @@ final class ClientRun {
     }
 
     private void resumeDecoding() {
-        if (!connection.isGone()) {
-            connection.endWaiting();
-            connection.resume();
-        }
+        connection.endWaiting();
+        connection.resume();
     }
 
     private void runDecoded() {
@@ -300,10 +301,8 @@ final class ClientRun {
 
     /** Releases the heap reservation that is no longer needed. No request may be in progress. */
     void releaseReservation() {
-        if (!reservation.isEmpty()
-                && !connection.session().transaction().isOpen()
-                && connection.replyQueue().heapBytes() < RequestDecoder.FREE_BYTES) {
-            reservation.settle();
+        if (!reservation.isEmpty() && connection.replyQueue().heapBytes() < RequestDecoder.FREE_BYTES) {
+            reservation.settle(connection.session().transaction().heapBytes());
         }
     }
 

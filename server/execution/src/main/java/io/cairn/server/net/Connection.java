@@ -135,7 +135,7 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     /** Runs the client's remaining requests and then releases its state. */
     private void leave() {
-        if (run.reservation().withdraw()) { // the reply has no reader, or the request will never be complete
+        if (run.reservation().withdraw()) { // the reply has no reader, or no more of the request will arrive
             run.endWaiting();
         }
         if (!session().isDeferred()) {
@@ -223,8 +223,9 @@ final class Connection extends ChannelInboundHandlerAdapter
         if (!state.isWaiting()) {
             run.releaseReservation();
         }
+        boolean isGivenUp = state == ClientRun.State.TOO_LARGE && session().isClosing();
         boolean ends = state.isWaiting()
-                ? life == Life.INPUT_ENDED && !state.outlivesClient()
+                ? life == Life.INPUT_ENDED && (isGivenUp || !state.outlivesClient())
                 : session().isClosing();
         if (ends && life.compareTo(Life.ENDING) < 0 && replyQueue.isDone()) {
             life = Life.ENDING;
@@ -249,7 +250,11 @@ final class Connection extends ChannelInboundHandlerAdapter
             if (run.keepsInput()) {
                 requestQueue.keep(in);
                 flow.limit();
+                stopIfAwaitingHeap();
                 return;
+            }
+            if (decoder().missingBytes() > bytes && flow.isThrottled()) {
+                decoder().stop(); // before the array of a partial argument doubles
             }
             boolean isLarge = decoder().allowedBytes() > 0;
             requestQueue.receive(in, loop.arrays(), session().isAuthenticated());
@@ -299,7 +304,13 @@ final class Connection extends ChannelInboundHandlerAdapter
                 session().closeAfterReply();
                 endIfDone();
             }
-        } else if (run.state() == ClientRun.State.TOO_LARGE && loop.heapBudget().isTight()) {
+        } else {
+            stopIfAwaitingHeap();
+        }
+    }
+
+    private void stopIfAwaitingHeap() {
+        if (run.state() == ClientRun.State.TOO_LARGE && loop.heapBudget().isTight()) {
             flow.stop();
         }
     }

@@ -10,7 +10,6 @@ import io.cairn.server.tls.Handshakes;
 import io.cairn.server.tls.Tls;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -54,9 +53,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Network implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Network.class);
-    private static final int MIN_READ_BYTES = 2 << 10;
-    private static final int FIRST_READ_BYTES = 8 << 10;
-    private static final int MAX_READ_BYTES = 64 << 10;
 
     /**
      * Connections accepted per iteration. Accepting few at a time would be slow on a busy loop with long iterations.
@@ -260,10 +256,6 @@ public final class Network implements AutoCloseable {
                 .option(ChannelOption.AUTO_READ, accepts)
                 .option(ChannelOption.RECVBUF_ALLOCATOR, transport.accepting(MAX_ACCEPTS))
                 .childOption(ChannelOption.ALLOCATOR, PooledByteBufAllocator.DEFAULT)
-                .childOption(
-                        ChannelOption.RECVBUF_ALLOCATOR,
-                        new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
-                                .maxMessagesPerRead(1)) // one read per client and iteration
                 .childOption(ChannelOption.WRITE_BUFFER_WATER_MARK, OUTBOUND)
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true) // a half-closed client still gets replies
                 .childHandler(new Acceptor(admission));
@@ -301,6 +293,7 @@ public final class Network implements AutoCloseable {
         @Override
         protected void initChannel(Channel channel) {
             services.counters().connectionsReceived.increment();
+            channel.config().setRecvByteBufAllocator(new ReadSizes());
             if (channel instanceof SocketChannel tcp) {
                 transport.keepAlive(tcp, options.keepAliveSeconds().getAsInt());
             }

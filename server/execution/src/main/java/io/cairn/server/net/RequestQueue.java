@@ -179,6 +179,18 @@ final class RequestQueue {
         }
     }
 
+    /**
+     * Lets a decoder that has stopped for a reservation continue without one, if the input that it needs is on the heap
+     * already. Returns whether it is. The queue must be open.
+     */
+    boolean allowBuffered() {
+        if (decoder.stoppedBytes() > to - decoder.position() + blockBytes) {
+            return false;
+        }
+        decoder.allow(decoder.excessBytes());
+        return true;
+    }
+
     /** Moves the decoder to the next block, prefixed with the undecoded rest of the last one (at most a line). */
     private boolean nextBlock() {
         byte[] next = blocks.pollFirst();

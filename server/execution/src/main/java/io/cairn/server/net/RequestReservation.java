@@ -128,11 +128,15 @@ final class RequestReservation {
         }
     }
 
-    /** Releases the reservation of completed requests whose replies have been sent. */
-    void settle() {
+    /**
+     * Releases the reservation of completed requests whose replies have been sent.
+     *
+     * @param queuedBytes the size of the commands in an open transaction, which keep theirs
+     */
+    void settle(long queuedBytes) {
         if (!hasNextItsShare) {
             grantedBytes = 0;
-            share.keep(REQUEST_COPIES * requestQueue.decoder().allowedBytes());
+            share.keep(REQUEST_COPIES * (queuedBytes + requestQueue.decoder().allowedBytes()));
         }
     }
 

@@ -42,6 +42,14 @@ final class SocketFlow {
         this.loop = loop;
         this.channel = channel;
         this.requestQueue = requestQueue;
+        if (channel.config().getRecvByteBufAllocator() instanceof ReadSizes sizes) {
+            sizes.throttleWhile(this::isThrottled);
+        }
+    }
+
+    /** Whether clients hold much heap, and more input from this one would have no reservation. */
+    boolean isThrottled() {
+        return loop.heapBudget().isTight() && requestQueue.decoder().allowedBytes() == 0;
     }
 
     /** Records received bytes. */

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a server with the heap of the smallest container survives whatever clients request concurrently. */
 final class SmallHeapIT {
@@ -470,18 +472,23 @@ final class SmallHeapIT {
         }
     }
 
-    /** Parts of requests take more than the heap together; those that have begun are ended one after the other. */
-    @Test
-    @Tag("full")
-    void handlesManyPartlyReceivedRequests() throws Exception {
+    /**
+     * The partial requests together exceed the heap, so they are completed one after the other. A server that has been
+     * suspended finds all sockets ready in one iteration.
+     */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void handlesManyPartlyReceivedRequests(boolean isSuspended) throws Exception {
         String request = RawClient.request("SET", "k", "v".repeat(150_000));
         List<RawClient> clients = new ArrayList<>();
         try {
+            suspend(isSuspended);
             for (int i = 0; i < 400; i++) {
                 RawClient client = new RawClient(port);
                 clients.add(client);
                 client.send(request.substring(0, 100_000));
             }
+            suspend(false);
             for (RawClient client : clients) {
                 client.send(request.substring(100_000));
             }
@@ -494,6 +501,67 @@ final class SmallHeapIT {
             }
         }
         assertTrue(process.isAlive(), output());
+    }
+
+    /** The end of the input is seen before the throttled request has its reservation. */
+    @Test
+    void runsAThrottledRequestThatPrecedesAHalfClose() throws Exception {
+        try (RawClient holder = new RawClient(port);
+                RawClient writer = new RawClient(port)) {
+            throttleClients(holder);
+            writer.call("PING");
+            suspend(true);
+            writer.send(RawClient.request("SET", "k", "v".repeat(20_000)) + RawClient.request("APPEND", "k", "w"));
+            writer.sendsNoMore();
+            suspend(false);
+            assertEquals("+OK\r\n:20001\r\n", writer.readAll());
+        }
+    }
+
+    /** Each command arrives in several reads, and reserves much more than its size until it is complete. */
+    @Test
+    void aThrottledTransactionReservesOnlyWhatItHasQueued() throws Exception {
+        try (RawClient holder = new RawClient(port);
+                RawClient writer = new RawClient(port)) {
+            throttleClients(holder);
+            writer.call("MULTI");
+            String request = RawClient.request("APPEND", "k", "v".repeat(5000));
+            writer.send(request.repeat(40));
+            for (int i = 0; i < 40; i++) {
+                assertEquals("+QUEUED\r\n", writer.reply());
+            }
+            long reserved = memoryField("clients_heap");
+            assertTrue(reserved < 3L * 40 * request.length(), reserved + " bytes are reserved");
+            assertTrue(writer.call("EXEC").endsWith(":200000\r\n"));
+        }
+    }
+
+    /** Queues commands until they take more than half of the limit for client buffers. */
+    private void throttleClients(RawClient holder) throws IOException {
+        long limit = Math.max(memoryField("clients_heap_max") / 2, (48 << 20) / 8);
+        holder.call("MULTI");
+        while (memoryField("clients_heap_held") < limit * 11 / 20) {
+            for (int i = 0; i < 50; i++) {
+                assertEquals("+QUEUED\r\n", holder.call("SET", "queued", "v".repeat(1000)));
+            }
+        }
+    }
+
+    private long memoryField(String name) throws IOException {
+        try (RawClient client = new RawClient(port)) {
+            return Long.parseLong(Await.field(client.call("INFO", "everything"), name));
+        }
+    }
+
+    private void suspend(boolean suspends) throws IOException, InterruptedException {
+        assertEquals(
+                0,
+                new ProcessBuilder("kill", suspends ? "-STOP" : "-CONT", "" + process.pid())
+                        .start()
+                        .waitFor());
+        if (suspends) {
+            Await.awaitText("(stopped)", () -> Files.readString(Path.of("/proc/" + process.pid() + "/status")));
+        }
     }
 
     /** Neither the dump nor what is read from it is ever in memory as a whole. */
