@@ -181,6 +181,10 @@ final class Swarm {
         replica = former;
         reference.verify(primary.node, "promoted replica");
         replica.start(primary);
+        // It may have expired keys after its successor's last read, and discards such deletions only when it is told
+        // to.
+        String reply = String.valueOf(replica.node.call("REPLICAOF", "127.0.0.1", primary.node.port()));
+        assertTrue(reply.startsWith("OK"), reply);
     }
 
     private void verify() throws IOException {
