@@ -1,5 +1,6 @@
 package io.cairn.server.heap;
 
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.nodes.Node;
@@ -19,9 +20,13 @@ import java.util.function.Predicate;
  * <p><i>Confined to the test's thread.</i>
  */
 final class DatasetCopies {
+    /** A JVM keeps the directory of each jar on its heap. Those of the tests exceed that of the server's jar by this much. */
+    private static final int TEST_JARS_MEGABYTES = 4;
+
     /** It lacks the headroom that the launcher adds to a small heap, which would hide reservations that are too low. */
     static final Program SMALL = Program.CAIRN.withOptions(
-            "-Xmx" + LargeDataset.HEAP_MEGABYTES + "m",
+            "-Xmx" + (LargeDataset.HEAP_MEGABYTES + TEST_JARS_MEGABYTES) + "m",
+            "-D" + HeapLimit.HEADROOM_PROPERTY + "=" + (TEST_JARS_MEGABYTES << 20),
             "-Xmn" + LargeDataset.HEAP_MEGABYTES / 4 + "m",
             "-XX:MaxDirectMemorySize=" + 8 * LargeDataset.HEAP_MEGABYTES + "m",
             "-XX:+UseSerialGC",
