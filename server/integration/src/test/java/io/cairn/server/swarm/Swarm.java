@@ -181,8 +181,7 @@ final class Swarm {
         replica = former;
         reference.verify(primary.node, "promoted replica");
         replica.start(primary);
-        // It may have expired keys after its successor's last read, and discards such deletions only when it is told
-        // to.
+        // It may have expired keys after its successor's last read, and discards such deletions only on request.
         String reply = String.valueOf(replica.node.call("REPLICAOF", "127.0.0.1", primary.node.port()));
         assertTrue(reply.startsWith("OK"), reply);
     }
