@@ -11,6 +11,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.inspect.CheckReport;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.inspect.Finding;
+import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -80,10 +81,12 @@ class FormerVersionIT {
     /** Was killed as a replica of Redis, just after the same write to {@code dialect}. A promotion would have flushed it. */
     private static final String REPLICA = "1.2.0-replica-killed";
 
-    /** This and the next sample were written by {@code packaging/sample}. */
+    /** This and the next samples were written by {@code packaging/sample}. */
     private static final String RELEASE_13 = "1.3.0-group-killed";
 
     private static final String RELEASE_14 = "1.4.0-group-killed";
+
+    private static final String RELEASE_15 = "1.5.0-group-killed";
 
     private static final String COMMANDS = """
             SET text value
@@ -276,7 +279,7 @@ class FormerVersionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_13, RELEASE_14})
+    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15})
     void opensTheDirectoryAndTheArchiveOfAGroupWithSharedSettings(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
@@ -307,7 +310,7 @@ class FormerVersionIT {
 
     /** The node had followed port 7390. It has 3,000 long keys and 2,000 short ones, whose last SETs are not flushed. */
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_13, RELEASE_14})
+    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15})
     void usesTheKeyFilterTheHintsAndThePromotionRecord(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("promoted");
@@ -342,22 +345,43 @@ class FormerVersionIT {
     }
 
     /** The last writes have appended a byte to the first 24 long keys, and are not flushed. */
-    @Test
-    void usesTheOldRowsOfRelease14() throws IOException {
-        unpack("former/" + RELEASE_14 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    void usesTheOldRowsOfLongValues(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         try (RunningServer server = RunningServer.start(
                         "--dir", directory.resolve("promoted").toString());
                 RespClient client = new RespClient(server.port())) {
-            assertTrue(server.context().keyspace().hints().oldRows().used() > 0, "recovery has used the old rows");
+            HintLog hints = server.context().keyspace().hints();
+            long ofShortStrings = hints.unchecked().count();
+            assertTrue(hints.oldRows().used() > ofShortStrings, "recovery has used the old rows");
             for (int key = 1; key <= 24; key++) {
                 assertEquals("x".repeat(8000) + "!", client.text("GET", String.format(Locale.ROOT, "long:%04d", key)));
             }
         }
     }
 
+    /** Database 1 has 4,000 counters, whose increments from 41 are not flushed. */
     @Test
-    void keepsTheSavedRoleOfRelease14() throws IOException {
-        unpack("former/" + RELEASE_14 + ".zip", directory);
+    void usesTheOldRowsOfShortStrings() throws IOException {
+        unpack("former/" + RELEASE_15 + ".zip", directory);
+        Path data = directory.resolve("promoted");
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertTrue(server.context().keyspace().hints().unchecked().count() > 0, "recovery has trusted old rows");
+            client.succeed("SELECT", 1);
+            assertEquals(4000L, client.succeed("DBSIZE"));
+            for (int key = 1; key <= 4000; key++) {
+                assertEquals("42", client.text("GET", "counter:" + key));
+            }
+        }
+        requireHealthy(data);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    void keepsTheSavedRole(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("replica");
         requireHealthy(data);
         try (RunningServer server = RunningServer.start("--dir", data.toString());
@@ -370,12 +394,13 @@ class FormerVersionIT {
     }
 
     /** Without the record of the restore, the node would obey {@code replicaof}. Port 0 makes it connect to no server. */
-    @Test
-    void aDirectoryThatRelease14RestoredStaysAPrimary() throws IOException {
-        unpack("former/" + RELEASE_14 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    void aRestoredDirectoryStaysAPrimary(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("restored");
         requireHealthy(data);
-        try (RunningServer server = start(RELEASE_14, "--dir", data.toString(), "--replicaof", "127.0.0.1 0");
+        try (RunningServer server = start(name, "--dir", data.toString(), "--replicaof", "127.0.0.1 0");
                 RespClient client = new RespClient(server.port())) {
             assertEquals("master", Await.field(client.text("INFO", "replication"), "role"));
             assertEquals(digest(directory.resolve("expected.rdb")), saved(client, data));
@@ -383,9 +408,10 @@ class FormerVersionIT {
     }
 
     /** No primary has the snapshot any more, so the request to resume shows that the note was read. */
-    @Test
-    void asksToResumeTheFullResyncOfRelease14() throws IOException {
-        unpack("former/" + RELEASE_14 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    void asksToResumeTheFullResync(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("resyncing");
         assertTrue(Files.readString(data.resolve("LOADING")).contains(" versions\n"));
         try (RunningServer primary = RunningServer.start();
@@ -402,9 +428,10 @@ class FormerVersionIT {
         requireHealthy(data);
     }
 
-    @Test
-    void completesTheFlushOfALargeWriteOfRelease14() throws IOException {
-        unpack("former/" + RELEASE_14 + ".zip", directory);
+    @ParameterizedTest
+    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    void completesTheFlushOfALargeWrite(String name) throws IOException {
+        unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("spilled");
         String notes = new DirectoryCheck(data).run().notes().toString();
         assertTrue(notes.contains("interrupted a flush"), notes);
