@@ -26,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Upgrades three nodes from the {@link PreviousRelease} one at a time under writes, and follows the steps for a downgrade. */
 class RollingUpgradeIT {
@@ -118,7 +120,7 @@ class RollingUpgradeIT {
 
         String rewritten = Files.readString(file);
         assertTrue(rewritten.contains("requirepass-hashes"), rewritten);
-        Files.writeString(file, rewritten.replaceAll("(?m)^requirepass-hashes .*$", "requirepass second"));
+        Files.writeString(file, rewritten.replaceAll("(?m)^requirepass(-hashes)? .*$", "") + "requirepass second\n");
         assertEquals("value", node.program(release).start().text("GET", "key"));
         try (RespClient client = new RespClient(node.port())) {
             assertTrue(String.valueOf(client.call("GET", "key")).contains("NOAUTH"));
@@ -172,13 +174,15 @@ class RollingUpgradeIT {
     }
 
     /** The files come from flushes, ingestion and compaction, and include a blob file. */
-    @Test
-    void thePreviousReleaseReadsTheFilesOfThisOne() throws IOException {
+    @ParameterizedTest
+    @CsvSource({"auto, 4096", "lz4-early, 512"})
+    void thePreviousReleaseReadsTheFilesOfThisOne(String compression, String packedBytes) throws IOException {
         Program release = PreviousRelease.program();
         Node node = testbed.add(1, CAIRN, "--rocksdb-write-buffer-bytes", "1mb")
-                .start()
-                .get(0);
+                .get(0)
+                .start("--rocksdb-compression", compression, "--collection-max-packed-bytes", packedBytes);
 
+        assertEquals(2L, node.call("HSET", "small", "first", "v".repeat(500), "second", "w".repeat(500)));
         assertEquals(1L, node.call("HSET", "hash", "field", "v".repeat(1 << 20)));
         for (int round = 0;
                 Await.field(node.text("INFO", "rows"), "rows_compaction_written_bytes")
