@@ -57,6 +57,11 @@ public final class AcknowledgedWriter {
         }
     }
 
+    /** Returns whether the writer has been started, and no write has failed since. */
+    public boolean isWriting() {
+        return thread.isAlive();
+    }
+
     /** Waits until the writer has noticed that its server is gone. */
     public void join() throws InterruptedException {
         thread.join();

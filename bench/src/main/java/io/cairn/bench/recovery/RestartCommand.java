@@ -65,6 +65,12 @@ public final class RestartCommand extends Benchmark {
     @Option(names = "--write-millis", description = "Write duration before each kill.")
     private long writeMillis = 3000;
 
+    @Option(
+            names = "--writes",
+            description = "Acknowledged writes before each kill, in place of --write-millis. All servers then restart"
+                    + " with about the same number of keys.")
+    private long writes;
+
     @Option(names = "--out", description = "Report file.")
     private Path out = Path.of("bench-report.html");
 
@@ -103,6 +109,20 @@ public final class RestartCommand extends Benchmark {
         server.suspend();
     }
 
+    private void awaitWrites(ServerProcess server, List<AcknowledgedWriter> writers)
+            throws IOException, InterruptedException {
+        while (acknowledged(writers) < writes) {
+            if (!writers.stream().allMatch(AcknowledgedWriter::isWriting)) {
+                throw new IOException("a write to " + server.name() + " failed before the kill");
+            }
+            Thread.sleep(1);
+        }
+    }
+
+    private static long acknowledged(List<AcknowledgedWriter> writers) {
+        return writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum();
+    }
+
     private Restart restart(ServerProcess server, int round) throws IOException, InterruptedException {
         server.resume();
         List<AcknowledgedWriter> writers = new ArrayList<>();
@@ -111,7 +131,11 @@ public final class RestartCommand extends Benchmark {
         }
         progress.status("writing to " + server.name());
         writers.forEach(AcknowledgedWriter::start);
-        Thread.sleep(writeMillis);
+        if (writes > 0) {
+            awaitWrites(server, writers);
+        } else {
+            Thread.sleep(writeMillis);
+        }
         server.kill();
         for (AcknowledgedWriter writer : writers) {
             writer.join();
@@ -131,8 +155,7 @@ public final class RestartCommand extends Benchmark {
         }
         missing += Math.max(0, keys - server.keys());
         server.suspend(); // its cache warm-up and compactions would slow down the next server
-        long acknowledged =
-                writers.stream().mapToLong(AcknowledgedWriter::acknowledged).sum();
+        long acknowledged = acknowledged(writers);
         progress.line(text(
                 "round %d/%d  %-8s %.2f s, %,d acknowledged, %d missing",
                 round, rounds, server.name(), seconds, acknowledged, missing));
@@ -144,8 +167,8 @@ public final class RestartCommand extends Benchmark {
                 .fact(
                         "data",
                         text(
-                                "%,d keys of %d bytes, and what %d writers added in %d ms before each kill",
-                                keys, size, WRITERS, writeMillis))
+                                "%,d keys of %d bytes, and what %d writers added in %s before each kill",
+                                keys, size, WRITERS, writes > 0 ? text("%,d writes", writes) : writeMillis + " ms"))
                 .fact("rounds", rounds)
                 .note("Time runs from process start, including the launcher and JVM startup, to the first GET reply.")
                 .note("While one server is measured, the others are suspended.")

@@ -40,7 +40,7 @@ record Headlines(ReportData data, WeakestRates weakest) {
         add(
                 table,
                 "1,000,000 keys that fit in memory",
-                data.workload("restart after `kill -9`, seconds", "restart", "restart"),
+                data.workload("restart after `kill -9` while keys are added, seconds", "restart", "restart"),
                 "redis",
                 SECONDS);
         Workload sets = data.workload("SET per second in disk mode", "memory", "SET P=16");
@@ -54,7 +54,7 @@ record Headlines(ReportData data, WeakestRates weakest) {
 
     /** Level results show their ranges, because their medians can be far apart. */
     private static void add(ResultTable table, String dataset, Workload row, String peer, String quantity) {
-        String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis: ";
+        String product = peer.equals(KVROCKS) ? "Kvrocks: " : "Redis with an AOF: ";
         Function<String, String> cell = server ->
                 row.isLevel(CAIRN, peer, quantity) ? row.range(server, quantity) : row.median(server, quantity);
         table.row(

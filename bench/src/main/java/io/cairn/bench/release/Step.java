@@ -38,7 +38,7 @@ record Step(String name, String command, boolean keepsDatasets) {
                     "small-keys",
                     "scale --parts keys --keys 16000000 --workloads get,absent,new,existing" + ROUNDS,
                     true),
-            new Step("restart", "restart --peer redis-8.6 --keys 1000000 --rounds 3 --write-millis 1500", false),
+            new Step("restart", "restart --peer redis-8.6 --keys 1000000 --rounds 3 --writes 250000", false),
             new Step("group", "group --keys 100000 --rounds 3 --seconds 10 --warmup 30 --node-timeout 2000", false),
             applications("", "sessions", MIXES),
             applications("", "hashes", RESYNCS_AND_MIXES),

@@ -7,11 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.bench.Main;
 import io.cairn.bench.process.Program;
 import io.cairn.bench.process.Scratch;
+import io.cairn.bench.report.FigureFile;
+import io.cairn.bench.report.Spread;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -69,6 +72,18 @@ class RunnerIT {
                 "restart --servers cairn,redis --keys 2000 --rounds 1 --write-millis 200 --baseline " + Scratch.root());
         assertTrue(printed.contains("cairn"), printed);
         assertTrue(printed.contains("baseline"), printed);
+    }
+
+    @Test
+    @Tag("full")
+    void killsEachServerAfterANumberOfWrites() throws Exception {
+        Path figures = directory.resolve("figures.json");
+        run("restart --keys 2000 --rounds 1 --write-millis 0 --writes 20000 --figures " + figures);
+        Map<String, Spread> saved = FigureFile.read(figures, Spread.class);
+        for (String server : List.of("cairn", "redis")) {
+            Spread acknowledged = saved.get(FigureFile.name("restart", server, FigureFile.ACKNOWLEDGED));
+            assertTrue(acknowledged.median() >= 20_000, saved::toString);
+        }
     }
 
     @Test
