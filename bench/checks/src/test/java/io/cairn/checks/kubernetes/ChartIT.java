@@ -103,10 +103,7 @@ class ChartIT {
             release.kill("cairn-sentinel-0");
             release.startAndStopPods();
             release.awaitReady();
-            for (Pod sentinel : release.pods("sentinel")) {
-                Await.awaitText(
-                        "slaves=2,sentinels=3", () -> Endpoint.format(writer.call(sentinel, "INFO", "sentinel")));
-            }
+            awaitSentinels(release, writer);
         }
     }
 
@@ -342,6 +339,7 @@ class ChartIT {
     /** The replica fails first, so the survivor has every acknowledged write. */
     private static void loseTwoVolumes(Release release, Application writer, boolean keepsPrimary) throws IOException {
         Pod primary = awaitThreeMembers(writer);
+        awaitSentinels(release, writer);
         List<Pod> replicas = new ArrayList<>(release.pods("server"));
         replicas.remove(primary);
         Pod survivor = keepsPrimary ? primary : replicas.get(1);
@@ -564,6 +562,13 @@ class ChartIT {
             Await.awaitText(field, () -> Endpoint.format(writer.call(writer.primary(), "INFO", "replication")));
         }
         return writer.primary();
+    }
+
+    /** A Sentinel asks the primary for its replicas every ten seconds, and cannot promote one that it does not know. */
+    private static void awaitSentinels(Release release, Application writer) throws IOException {
+        for (Pod sentinel : release.pods("sentinel")) {
+            Await.awaitText("slaves=2,sentinels=3", () -> Endpoint.format(writer.call(sentinel, "INFO", "sentinel")));
+        }
     }
 
     private static void awaitCluster(Release release, Application writer, int shards) throws IOException {
