@@ -40,7 +40,25 @@ public final class Broker implements Announcements {
     private static final Reply SHARD_MESSAGE = Reply.bulk("smessage");
     private static final Reply LEFT_SHARD = Reply.bulk("sunsubscribe");
 
-    private record Audience(Topic topic, Glob pattern, Set<Session> sessions) {}
+    private record Audience(Topic topic, Glob pattern, Set<Session> sessions) {
+        /** A closing session receives nothing, although its event loop removes its subscriptions only later. */
+        int subscribers() {
+            int count = 0;
+            for (Session session : sessions) {
+                count += session.isClosing() ? 0 : 1;
+            }
+            return count;
+        }
+
+        boolean hasSubscribers() {
+            for (Session session : sessions) {
+                if (!session.isClosing()) {
+                    return true;
+                }
+            }
+            return false;
+        }
+    }
 
     private final Object lock = new Object();
     private final Map<Topic, Audience> named = new LinkedHashMap<>();
@@ -178,9 +196,9 @@ public final class Broker implements Announcements {
     public List<byte[]> names(Topic.Kind kind) {
         synchronized (lock) {
             List<byte[]> names = new ArrayList<>();
-            for (Topic topic : audiences(kind).keySet()) {
-                if (topic.kind() == kind) {
-                    names.add(topic.name());
+            for (Audience audience : audiences(kind).values()) {
+                if (audience.topic().kind() == kind && audience.hasSubscribers()) {
+                    names.add(audience.topic().name());
                 }
             }
             return names;
@@ -196,7 +214,7 @@ public final class Broker implements Announcements {
     public int subscribers(Topic topic) {
         synchronized (lock) {
             Audience audience = audiences(topic.kind()).get(topic);
-            return audience == null ? 0 : audience.sessions().size();
+            return audience == null ? 0 : audience.subscribers();
         }
     }
 
@@ -209,9 +227,7 @@ public final class Broker implements Announcements {
             int count = subscribers(channel);
             if (channel.kind() == Topic.Kind.CHANNEL) {
                 for (Audience audience : patterns.values()) {
-                    count += audience.pattern().matches(channel.name())
-                            ? audience.sessions().size()
-                            : 0;
+                    count += audience.pattern().matches(channel.name()) ? audience.subscribers() : 0;
                 }
             }
             return count;

@@ -348,6 +348,42 @@ final class PubsubIT {
         }
     }
 
+    /** The transaction asks before the event loop of the subscriber can release its subscriptions. */
+    @Test
+    void killedSubscriberIsNoLongerCounted() throws Exception {
+        try (Peer peer = Peer.start();
+                RunningServer ours = RunningServer.start("--io-threads", "1")) {
+            assertEquals(countsAfterKill(peer.port()), countsAfterKill(ours.port()));
+        }
+    }
+
+    private static String countsAfterKill(int port) throws IOException {
+        try (RawClient killed = new RawClient(port);
+                RawClient stays = new RawClient(port);
+                RawClient asks = new RawClient(port)) {
+            String id = killed.call("CLIENT", "ID").substring(1).strip();
+            for (String request : List.of("SUBSCRIBE own", "SUBSCRIBE both", "PSUBSCRIBE *", "SSUBSCRIBE own")) {
+                killed.call(request.split(" ", -1));
+            }
+            stays.call("SUBSCRIBE", "both");
+            return replies(
+                    asks,
+                    String.join(
+                            "\r\n",
+                            "MULTI",
+                            "CLIENT KILL ID " + id,
+                            "PUBLISH own text",
+                            "PUBLISH both text",
+                            "SPUBLISH own text",
+                            "PUBSUB NUMSUB own both",
+                            "PUBSUB SHARDNUMSUB own",
+                            "PUBSUB NUMPAT",
+                            "PUBSUB CHANNELS",
+                            "PUBSUB SHARDCHANNELS",
+                            "EXEC"));
+        }
+    }
+
     @Test
     void disconnectedClientIsUnsubscribed() throws Exception {
         try (RunningServer server = RunningServer.start();
