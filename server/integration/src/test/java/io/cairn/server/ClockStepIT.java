@@ -1,6 +1,7 @@
 package io.cairn.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
@@ -58,7 +59,9 @@ class ClockStepIT {
                 RespClient client = new RespClient(server.port());
                 RespClient waiting = new RespClient(server.port());
                 RespClient idle = new RespClient(server.port())) {
-            idle.succeed("PING");
+            // Traffic is dated by the next periodic check, which might follow the first advance, so this client has
+            // none.
+            Await.awaitInfo(client, "connected_clients:3");
             waiting.send("WAIT", 1, 1_000_000);
             waiting.flush();
             Await.awaitInfo(client, "blocked_clients:1");
@@ -71,6 +74,7 @@ class ClockStepIT {
 
             clock.advance(2_000_000);
             Await.awaitInfo(client, "connected_clients:2");
+            assertThrows(IOException.class, idle::receive);
             assertTrue(info(client, "uptime_in_seconds") >= 4000);
         }
     }
