@@ -62,6 +62,7 @@ final class IndexReplicationIT {
         Docs successor = new Docs(second);
         second.follow(first);
         successor.awaitInSyncWith(first);
+        former.scheduler().runRound("garbage"); // creates the first rollback point, which can take a second otherwise
         former.write(0, 10, "red").create().awaitIndexed();
         former.write(0, 2, "blue");
         successor.awaitInSyncWith(first);
