@@ -50,10 +50,15 @@ import redis.clients.jedis.Jedis;
         showDefaultValues = true,
         description = {
             "Runs three nodes with more data than memory, with mixed types, expiry, backups and failovers.",
-            "The exit status is 0 if resource usage levels off, requests never stall for a minute, no acknowledged"
-                    + " write of a string is lost, no node crashes or logs an unexpected error, the replicas are equal, and a"
-                    + " restore matches the primary. It needs cc, the permission to create cgroups, and disk space for"
-                    + " about seven times the data."
+            "The exit status is 0 if resource usage levels off, the client reaches half of --rate, requests never stall"
+                    + " for a minute, no acknowledged write of a string is lost, no search has a wrong result, no node"
+                    + " crashes or logs an unexpected error, the replicas and their indexes are equal, and a restore"
+                    + " matches the primary.",
+            "From the second third of the run to the last, memory and disk space may grow by 5 %%, and another resource"
+                    + " by 10 %% or by five, whichever is more. Disk space levels off only after enough overwrites, so"
+                    + " lower --ratio together with --rate. The archive is judged without the files that compaction"
+                    + " replaced between the latest two base backups, which can add up to the size of one.",
+            "It needs cc, the permission to create cgroups, and disk space for about seven times the data."
         })
 public final class SoakCommand extends Benchmark {
     private static final long DEFAULT_MEGABYTES = 320;

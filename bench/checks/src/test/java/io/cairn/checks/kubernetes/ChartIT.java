@@ -36,7 +36,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Installs the Helm chart into a real API server, and runs its pods as local processes; see {@link Release}. */
+/**
+ * Installs the Helm chart into a real API server, and runs its pods as local processes; see {@link Release}. The steps
+ * include a rolling upgrade, new addresses, a lost volume and a restore. Some, such as the rotation of the password and
+ * the loss of two volumes, need {@code -Plongtests}.
+ */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 class ChartIT {
     private static final String PASSWORD = "two words, \"quoted\" and $HOME";

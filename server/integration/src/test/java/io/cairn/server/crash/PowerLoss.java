@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Simulates a power loss for a whole data directory. The library {@code record-syncs.c} records what each sync of one
  * process makes durable: the bytes of a file, or the entries of a directory. Nothing else is guaranteed to survive, not
- * even the name of a synced file.
+ * even the name of a synced file. Sectors are not reordered, and files that existed at the start count as durable.
  *
  * <p>Life cycle: {@link #watch}, run one process with the {@link #environment}, and read the result after it has exited.
  *

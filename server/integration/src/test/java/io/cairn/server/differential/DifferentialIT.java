@@ -18,6 +18,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
+/**
+ * Sends one seeded stream of commands to Cairn and to a reference server, and prints the last forty at the first
+ * difference. Each family has a {@link CommandGenerator}, and {@link Comparing} defines how replies may differ. The TTLs are
+ * expired or far away, so that the two clocks agree.
+ */
 @Tag("production")
 final class DifferentialIT {
     private static final int ROUNDS = Tier.choose(1, 5);

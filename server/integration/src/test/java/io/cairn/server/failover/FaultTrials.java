@@ -44,7 +44,19 @@ import org.slf4j.LoggerFactory;
  * <p>In the full tier and in timed runs, {@link HeavyWork} is drawn between the faults. It must change no role.
  *
  * <p>This class does not know how the members were joined. They need {@link #DIRECTIVES}, a faulty disk and {@link Links}.
- * {@code docs/design/testing.md} describes the properties {@code cairn.faults.*}.
+ *
+ * <p>These system properties change a run:
+ *
+ * <ul>
+ *   <li>{@code cairn.faults.minutes} draws faults for that time, instead of a fixed number. With a quorum, it also draws
+ *       heavy work, and logs the table of pauses.
+ *   <li>{@code cairn.faults.members} sets the size of that work. The default of 2,000,000 needs two idle cores, so these
+ *       tests are tagged {@code alone} and run after the others.
+ *   <li>{@code cairn.faults} lists regular expressions, separated by commas. Each selects one fault by a description
+ *       such as {@code reads hangs primary steady all}.
+ *   <li>{@code cairn.faults.jar} runs the faults against another build.
+ *   <li>{@code cairn.faults.limit} fails a run if writes or health have not returned after that many seconds.
+ * </ul>
  */
 final class FaultTrials implements AutoCloseable {
     static final int TIMEOUT_MILLIS = 2_000;

@@ -25,6 +25,10 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Checks that clients see only histories which a server that runs one command at a time could produce, and that their
  * caches are invalidated. Meanwhile threads are delayed, WAL appends fail, rows are on disk, and the replica resyncs.
+ *
+ * <p>The test searches for an order of the concurrent calls in which a small {@link Model} gives the same replies. The same
+ * rounds run against Redis, which checks the model. A failure prints the longest order that was found, and then the calls
+ * that cannot follow it.
  */
 @Tag("production")
 final class HistoryIT {

@@ -22,9 +22,11 @@ import org.slf4j.LoggerFactory;
  * Gives each start of each node its own thresholds and switches, so that a primary, its replica and their recoveries take
  * different paths for the same write. All must have the data of Redis, and none may need the fallback of its replay.
  *
+ * <p>The nodes record which mechanisms met in one replayed unit, and the test logs a table of the pairs.
+ *
  * <p>A run of at least {@value #SEEDS_FOR_ALL_PAIRS} seeds, as with {@code -Plongtests} or {@code -Dcairn.runs=N}, is the long
  * form. It also fails if a possible pair of mechanisms has never met in one unit. {@code -Dcairn.swarm.jar=JAR} runs the
- * nodes from the jar of another release, which reports no mechanisms.
+ * nodes from the jar of another release from 1.4.0 on, which reports no mechanisms.
  */
 final class SwarmIT {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmIT.class);

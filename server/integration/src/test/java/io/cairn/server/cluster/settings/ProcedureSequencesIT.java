@@ -23,7 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** After any sequence of the manual's procedures, a group has the keys, the logins and the settings of one server. */
+/**
+ * After any sequence of the manual's procedures, a group has the keys, the logins and the settings of one server. Most
+ * sequences run on simulated members, which have real files but no engine.
+ */
 class ProcedureSequencesIT {
     @TempDir
     Path home;
