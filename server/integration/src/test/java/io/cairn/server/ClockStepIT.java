@@ -11,6 +11,7 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
+import java.io.EOFException;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,13 +56,11 @@ class ClockStepIT {
 
     @Test
     void timeoutsEndAfterClockIsSetBack() throws IOException {
-        try (RunningServer server = RunningServer.start(clock, "--timeout", "3000");
+        try (RunningServer server = RunningServer.start(clock, "--timeout", "3000", "--io-threads", "1");
                 RespClient client = new RespClient(server.port());
                 RespClient waiting = new RespClient(server.port());
                 RespClient idle = new RespClient(server.port())) {
-            // Traffic is dated by the next periodic check, which might follow the first advance, so this client has
-            // none.
-            Await.awaitInfo(client, "connected_clients:3");
+            idle.succeed("PING");
             waiting.send("WAIT", 1, 1_000_000);
             waiting.flush();
             Await.awaitInfo(client, "blocked_clients:1");
@@ -72,10 +71,14 @@ class ClockStepIT {
             assertEquals(0L, waiting.receive());
             client.succeed("SET", "key", "value");
 
+            // Traffic is dated by the next periodic check, at the latest by the one that has just ended the pause.
             clock.advance(2_000_000);
+            waiting.succeed("PING");
+            client.succeed("PING");
+            clock.advance(2_000_000);
+            assertThrows(EOFException.class, idle::receive);
             Await.awaitInfo(client, "connected_clients:2");
-            assertThrows(IOException.class, idle::receive);
-            assertTrue(info(client, "uptime_in_seconds") >= 4000);
+            assertTrue(info(client, "uptime_in_seconds") >= 6000);
         }
     }
 
