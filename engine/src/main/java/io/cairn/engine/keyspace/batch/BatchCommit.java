@@ -254,6 +254,10 @@ final class BatchCommit implements Commit {
     @Override
     public void begins() {
         context.publications.begin(owner);
+    }
+
+    @Override
+    public void writes() {
         IndexHooks.Listener indexes = context.indexes().listener();
         if (indexes != null) {
             AppliedState state = context.keyspace().state();

@@ -8,9 +8,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * The batches whose commits are being published: some of their rows may be visible while others are not. A reader
- * without a lock waits for such a batch if it owns the key's stripe. There can be several, because a batch updates the
- * row cache after it has released the commit lock.
+ * The batches whose commits are being published: some of their rows may be visible, here or on a replica, while others
+ * are not. A reader without a lock waits for such a batch if it owns the key's stripe. There can be several, because the
+ * commit lock has two stages, and a batch updates the row cache after it has released that lock.
  *
  * <p><i>Thread-safe</i>, if only a batch's own thread begins and ends its publication.
  */
@@ -22,7 +22,7 @@ final class Publications {
     private final AtomicIntegerArray byOwner = new AtomicIntegerArray(KeyspaceLock.OWNERS_MAX + 1);
     private final Thread[] threads = new Thread[KeyspaceLock.OWNERS_MAX + 1]; // written before the mark
 
-    /** Marks a batch, before any of its rows is written. */
+    /** Marks a batch, before any node can show its changes. */
     void begin(int owner) {
         if (threads[owner] != Thread.currentThread()) { // rarely, so that the owners share no written memory
             threads[owner] = Thread.currentThread();

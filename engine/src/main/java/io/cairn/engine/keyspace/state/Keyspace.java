@@ -32,11 +32,11 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The batch serializes its rows into a write batch, without a lock.
- *   <li>In the first stage of the {@link CommitLock}, one record is appended to the WAL.
+ *   <li>In the first stage of the {@link CommitLock}, readers of its keys are blocked, and one record is appended to the WAL.
  *   <li>With both stages, the applied offset advances.
  *   <li>In the second stage, the rows and the state are written atomically, and watchers are notified.
  *   <li>After the commit lock is released, the row cache is updated. The batch still holds its stripes, which exclude
- *       other writers of its keys, and readers of those keys have waited since before the first row was written.
+ *       other writers of its keys, and readers of those keys wait until the update is complete.
  *   <li>The batch releases its stripes, and the caller replies. Under {@code appendfsync always} the server's
  *       {@code ReplyGate} first waits until the WAL is durable up to the end of the batch.
  * </ol>
@@ -497,7 +497,10 @@ public final class Keyspace implements AutoCloseable {
 
         commit.count(state);
         state.uses(commit.log().newestType());
-        commit.begins();
+        if (commit.replayedTo() >= 0) {
+            commit.begins();
+        }
+        commit.writes();
         try {
             stateRows.write(commit.rows(), commitWriter);
             steps.at(Step.BEFORE_PUBLISH);
@@ -523,7 +526,11 @@ public final class Keyspace implements AutoCloseable {
         if (bound != null) {
             bound.before(commit);
         }
-        return commit.replayedTo() >= 0 ? commit.replayedTo() : appender.append(commit);
+        if (commit.replayedTo() >= 0) {
+            return commit.replayedTo();
+        }
+        commit.begins(); // now, because a replica can show the record as soon as it is appended
+        return appender.append(commit);
     }
 
     private void advance(Commit commit, long end) {
