@@ -169,12 +169,13 @@ final class PartitionIT {
         testbed.nodes().start();
         Sentinels sentinels = new Sentinels(voters);
         sentinels.shortenPeriods(2_000);
-        sentinels.monitor(
-                primary,
-                "down-after-milliseconds",
-                Faults.TIMEOUT_MILLIS,
-                "failover-timeout",
-                3 * Faults.TIMEOUT_MILLIS);
+        sentinels.monitor(primary, sentinelSettings());
+    }
+
+    private static Object[] sentinelSettings() {
+        return new Object[] {
+            "down-after-milliseconds", Faults.TIMEOUT_MILLIS, "failover-timeout", 3 * Faults.TIMEOUT_MILLIS
+        };
     }
 
     private void failOver(Faults faults, int failovers) throws Exception {
@@ -221,9 +222,11 @@ final class PartitionIT {
                         && other.ask("ROLE").startsWith("[slave,"));
     }
 
-    private boolean isAgreed(Node primary) {
+    private boolean isAgreed(Node primary) throws IOException {
         if (!setup.isCluster()) {
-            return new Sentinels(voters).agreeOn(primary);
+            Sentinels sentinels = new Sentinels(voters);
+            sentinels.repairConflicts(primary, sentinelSettings());
+            return sentinels.agreeOn(primary);
         }
         String address = primary.route().host() + ":";
         return voters.stream()
