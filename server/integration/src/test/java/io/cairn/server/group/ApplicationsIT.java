@@ -178,10 +178,12 @@ class ApplicationsIT {
 
     /** Returns the primary once the group is healthy and the relay is a replica. */
     private Node primaryOtherThan(Node relay, StandaloneGroup group) throws IOException {
-        if (group.awaitHealthy().equals(relay)) {
+        Node primary = group.awaitHealthy();
+        while (primary.equals(relay)) { // A stall of its successor can make it the primary again.
             survive("handover_from_relay", 0, () -> group.failOver(group.nodes().get(0)));
+            primary = group.awaitHealthy();
         }
-        return group.awaitHealthy();
+        return primary;
     }
 
     private void survive(String name, int mayLose, Fault fault) throws IOException {

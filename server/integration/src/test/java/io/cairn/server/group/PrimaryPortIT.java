@@ -372,9 +372,11 @@ class PrimaryPortIT {
     }
 
     private Node primaryOtherThan(Node relay) throws IOException {
-        if (group.awaitHealthy().equals(relay)) {
+        Node primary = group.awaitHealthy();
+        while (primary.equals(relay)) { // A stall of its successor can make it the primary again.
             group.failOver(nodes.get(0));
+            primary = group.awaitHealthy();
         }
-        return group.awaitHealthy();
+        return primary;
     }
 }
