@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
  * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #refusal}, {@link #isRemoved},
- * {@link #isExpectedToCount} and {@link #counts}.
+ * {@link #isDirect}, {@link #isExpectedToCount} and {@link #counts}.
  */
 final class LinkQuorum {
     private final Engine engine;
@@ -78,6 +78,11 @@ final class LinkQuorum {
     /** Takes note of a reply to PSYNC. */
     void psyncAnswered(String line) {
         isRemoved = line.equals(Capabilities.NOT_A_MEMBER) || (isRemoved && line.startsWith("-"));
+    }
+
+    /** Whether the other node was a Cairn primary in the last handshake. */
+    boolean isDirect() {
+        return role == QuorumHello.Role.PRIMARY;
     }
 
     /** Whether the other node is a primary whose writes wait for replicas, or is about to bootstrap a group. */

@@ -187,6 +187,11 @@ public final class ReplicaLink {
         return link.quorum.isRemoved();
     }
 
+    /** Whether this link leads to a Cairn primary, rather than to another replica or another implementation. */
+    public boolean isDirect() {
+        return link.quorum.isDirect();
+    }
+
     /** Whether this link leads directly to a primary that waits for replicas, given this node's own N. */
     public boolean isExpectedToCount(int acks) {
         return link.quorum.isExpectedToCount(acks);
