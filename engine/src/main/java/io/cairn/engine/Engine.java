@@ -5,6 +5,7 @@ import io.cairn.engine.directory.AccessSource;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.directory.DirectoryUsage;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
@@ -280,6 +281,11 @@ public final class Engine implements Closeable {
         return active.identity();
     }
 
+    /** Returns the permanent ID of the data set, or null if it is unknown; see {@link DataSetId}. */
+    public @Nullable String dataSet() {
+        return active.dataSet();
+    }
+
     /** Returns the replication offset, which on a replica may be ahead of the applied offset. */
     public long offset() {
         return active.offset();
@@ -349,6 +355,14 @@ public final class Engine implements Closeable {
      */
     public boolean adopt(WalIdentity primary, BooleanSupplier mayProceed) {
         return history.adopt(primary, mayProceed);
+    }
+
+    /**
+     * Adopts the data set ID of a primary that continues this node's history. The IDs differ if both nodes have named
+     * data that had none.
+     */
+    public void adoptDataSet(String id, BooleanSupplier mayProceed) {
+        history.adoptDataSet(id, mayProceed);
     }
 
     /** Switches to a new replication ID without a secondary ID, so that no replica can partially resync. */

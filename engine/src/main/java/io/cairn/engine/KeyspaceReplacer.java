@@ -359,6 +359,7 @@ final class KeyspaceReplacer {
         Keyspace old = active.keyspace();
         try (Staging staging = stage(options.newId().get(), active.offset() + 1)) {
             keys.into(staging.keepingAccesses(context.settings().usageForm()).sink());
+            staging.dataSet(active.dataSet());
             install(staging.finish(), staging.accesses(), eviction, mayProceed, preparation);
         } finally {
             if (active.keyspace() != old) {
@@ -376,6 +377,7 @@ final class KeyspaceReplacer {
         String own = options.newId().get(); // the empty directory may have been copied
         try (Staging staging = stage(own, offset)) {
             load.into(staging.sink());
+            staging.dataSet(load.dataSet());
             install(loaded(staging), () -> true, (next, detached) -> {
                 load.run(new CommittableBatch(detached, true), new Collector(detached)::runToEnd);
                 if (next.keyspace().state().offset() != offset) {

@@ -61,20 +61,45 @@ final class ReplicationHistory {
     }
 
     void begin() {
-        if (!active.isReplica()) {
-            active.exclusively(this::abortImports);
+        if (active.isReplica()) {
+            return;
         }
-        if (active.isReplica() || active.wal().isNew()) {
-            return; // no other node can have a WAL that this process created
-        }
+        active.exclusively(this::abortImports);
         active.exclusively(() -> {
-            String next = options.newId().get();
-            context.keyspace()
-                    .ids()
-                    .replace(
-                            isNew() ? WalIdentity.of(next) : active.identity().continuedAs(next, active.offset()),
-                            context.steps());
+            if (!active.wal().isNew()) { // no other node can have a WAL that this process created
+                String next = options.newId().get();
+                context.keyspace()
+                        .ids()
+                        .replace(
+                                isNew()
+                                        ? WalIdentity.of(next)
+                                        : active.identity().continuedAs(next, active.offset()),
+                                context.steps());
+            }
+            if (active.dataSet() == null || isNew()) { // an empty directory may have been copied
+                nameDataSet(active.identity().id());
+            }
         });
+    }
+
+    /** A failure is only logged, because a node works without the ID, and the next start or resync records it. */
+    private void nameDataSet(String id) {
+        try {
+            active.generation().dataSet().set(id);
+            LOG.info("recorded the data set ID data_set={}", id);
+        } catch (IOException e) {
+            LOG.warn("cannot record the data set ID data_set={}", id, e);
+        }
+    }
+
+    void adoptDataSet(String id, BooleanSupplier mayProceed) {
+        if (!id.equals(active.dataSet())) {
+            active.exclusively(() -> {
+                if (mayProceed.getAsBoolean()) {
+                    nameDataSet(id);
+                }
+            });
+        }
     }
 
     void follow() {
@@ -104,6 +129,9 @@ final class ReplicationHistory {
             }
             context.keyspace().dialects().lead(active.offset()); // at the first write, it would disconnect the replicas
             context.keyspace().forceSelect();
+            if (active.dataSet() == null) {
+                nameDataSet(next.id());
+            }
             active.changeRole(false);
             applier.resume();
             abortImports();

@@ -68,6 +68,12 @@ public final class ActiveGeneration {
         return context.keyspace().state().identity();
     }
 
+    /** Returns the ID of the data set, or null if it is unknown or the data is not recovered yet. */
+    public @Nullable String dataSet() {
+        Generation current = generation;
+        return current == null ? null : current.dataSet().get();
+    }
+
     public long offset() {
         return context.keyspace().end();
     }
@@ -213,7 +219,7 @@ public final class ActiveGeneration {
 
     public Checkpoint checkpoint(Consumer<Runnable> guard, AccessSource accesses) throws IOException {
         Path path = data.checkpoint("checkpoint-" + checkpoints.incrementAndGet());
-        return Checkpoint.of(context.keyspace(), path, options.databases(), guard, accesses);
+        return Checkpoint.of(context.keyspace(), dataSet(), path, options.databases(), guard, accesses);
     }
 
     /** Persists the rows if they have changed, so that a restart has less WAL to replay. */

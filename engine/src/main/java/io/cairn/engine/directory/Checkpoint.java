@@ -47,20 +47,29 @@ public final class Checkpoint implements Closeable {
     private final Path path;
     private final RowView view;
     private final AppliedState state;
+    private final @Nullable String dataSet;
     private final Pin pin;
     private final AccessSource accesses;
     private volatile boolean abandoned;
 
-    private Checkpoint(Path path, RowView view, AppliedState state, Pin pin, AccessSource accesses) {
+    private Checkpoint(
+            Path path, RowView view, AppliedState state, @Nullable String dataSet, Pin pin, AccessSource accesses) {
         this.path = path;
         this.view = view;
         this.state = state;
+        this.dataSet = dataSet;
         this.pin = pin;
         this.accesses = accesses;
     }
 
     /** Creates a checkpoint with the store's files hard-linked under {@code path}, and pins the WAL at its offset. */
-    static Checkpoint of(Keyspace keyspace, Path path, int databases, Consumer<Runnable> guard, AccessSource accesses)
+    static Checkpoint of(
+            Keyspace keyspace,
+            @Nullable String dataSet,
+            Path path,
+            int databases,
+            Consumer<Runnable> guard,
+            AccessSource accesses)
             throws IOException {
         Pin pin = keyspace.wal().pin(keyspace.state().offset());
         try {
@@ -71,7 +80,7 @@ public final class Checkpoint implements Closeable {
                 throw new IllegalStateException("checkpoint has no applied state");
             }
             pin.advance(state.offset());
-            return new Checkpoint(path, view, state, pin, accesses);
+            return new Checkpoint(path, view, state, dataSet, pin, accesses);
         } catch (RuntimeException e) {
             pin.close();
             throw e;
@@ -81,6 +90,11 @@ public final class Checkpoint implements Closeable {
     /** Returns the replication IDs, offset, selected database and key counts at the time of the checkpoint. */
     public AppliedState state() {
         return state;
+    }
+
+    /** Returns the {@link DataSetId} of the keys, or null if it is unknown. */
+    public @Nullable String dataSet() {
+        return dataSet;
     }
 
     /**
@@ -176,7 +190,7 @@ public final class Checkpoint implements Closeable {
     /** Like {@link #drain(EntrySink)}, for rows that do not change and that the caller has opened. */
     public static void drain(RowView rows, AppliedState state, EntrySink sink) throws IOException {
         // It is not closed, because it owns neither files nor the view.
-        new Checkpoint(Path.of(""), rows, state, Pin.none(state.offset()), (namespace, key) -> null).drain(sink);
+        new Checkpoint(Path.of(""), rows, state, null, Pin.none(state.offset()), (namespace, key) -> null).drain(sink);
     }
 
     /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */

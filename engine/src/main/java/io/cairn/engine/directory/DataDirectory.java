@@ -46,6 +46,7 @@ import org.slf4j.LoggerFactory;
  *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
  *   gen-000007/wal/      the WAL
  *   gen-000007/rollback/ earlier checkpoints, see {@link RollbackPoints}
+ *   gen-000007/data-set  the permanent ID of the data, see {@link DataSetId}
  *   gen-000007/standby   exists from a restore as a replica until the first promotion
  *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
  *   gen-000008/          a new generation that is being filled, see {@link Staging}

@@ -51,6 +51,7 @@ public final class Generation implements Closeable {
 
     private final String name;
     private final Keyspace keyspace;
+    private final DataSetId dataSet;
     private final @Nullable GroupSync sync;
     private final @Nullable Image image;
     private final @Nullable RollbackPoints rollbackPoints;
@@ -60,11 +61,13 @@ public final class Generation implements Closeable {
     private Generation(
             String name,
             Keyspace keyspace,
+            DataSetId dataSet,
             @Nullable GroupSync sync,
             @Nullable Image image,
             @Nullable RollbackPoints rollbackPoints) {
         this.name = name;
         this.keyspace = keyspace;
+        this.dataSet = dataSet;
         this.sync = sync;
         this.image = image;
         this.rollbackPoints = rollbackPoints;
@@ -76,6 +79,10 @@ public final class Generation implements Closeable {
 
     public Keyspace keyspace() {
         return keyspace;
+    }
+
+    public DataSetId dataSet() {
+        return dataSet;
     }
 
     /** Returns the WAL, for the operations that a generation without one never needs, such as truncating it. */
@@ -102,7 +109,7 @@ public final class Generation implements Closeable {
 
     /** Returns a copy that has another keyspace over the same rows and WAL. */
     public Generation with(Keyspace other) {
-        return new Generation(name, other, sync, image, rollbackPoints);
+        return new Generation(name, other, dataSet, sync, image, rollbackPoints);
     }
 
     /** Makes earlier states of the rows unreachable: drops the rollback points and persists the current rows. */
@@ -197,12 +204,13 @@ public final class Generation implements Closeable {
     static Generation running(
             DataDirectory data, EngineOptions options, String name, Keyspace keyspace, @Nullable Image image)
             throws IOException {
+        Path directory = data.generation(name);
+        DataSetId dataSet = new DataSetId(directory);
         if (!(keyspace.wal() instanceof Wal wal)) {
-            return new Generation(name, keyspace, null, image, null);
+            return new Generation(name, keyspace, dataSet, null, image, null);
         }
         keyspace.types(new TypeUsage(data.recordType(keyspace.state().newestType()), wal.end(), data::recordType));
         keyspace.dialects(new DialectUsage(data.dialects(), wal::start, wal.end(), data::recordDialects));
-        Path directory = data.generation(name);
         keyspace.divergence(new Divergence(
                 directory.resolve(Divergence.FILE), new ValkeyIds(directory.resolveSibling(ValkeyIds.FILE))));
         if (keyspace.store() instanceof DiskStore) {
@@ -221,7 +229,7 @@ public final class Generation implements Closeable {
         if (options.wal().hasSyncThread()) {
             sync.start();
         }
-        return new Generation(name, keyspace, sync, image, points);
+        return new Generation(name, keyspace, dataSet, sync, image, points);
     }
 
     private static Image image(DataDirectory data, String name, long offset) {
@@ -624,6 +632,7 @@ public final class Generation implements Closeable {
                     FsDirectory.open(data.generation(name))
                             .link(Divergence.FILE, FsDirectory.open(data.generation(made)));
                 }
+                new DataSetId(data.generation(made)).set(dataSet.get());
                 return open(data, options, made);
             }
         } catch (IOException | RuntimeException e) {

@@ -165,6 +165,11 @@ public final class Staging implements Closeable {
         return data.generation(name);
     }
 
+    /** Durably records the data set that the generation belongs to, or null if that is unknown. */
+    public void dataSet(@Nullable String id) throws IOException {
+        new DataSetId(directory()).set(id);
+    }
+
     /** Returns the directory of the row store. */
     public Path rowsDirectory() {
         return data.store(name);

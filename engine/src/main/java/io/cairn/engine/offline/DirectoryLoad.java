@@ -239,6 +239,9 @@ public final class DirectoryLoad implements LoadSteps, Closeable {
             state = staging.state();
         }
         readInput(() -> load.into(staging.sink()));
+        if (load.dataSet() != null) { // a resumed load may start after the place that names it
+            staging.dataSet(load.dataSet());
+        }
         // Record the end of the last key, so that the input after it is read again after a crash.
         record(reachedPosition, -1);
         staging.endKeys(reachedPosition, reachedDb);

@@ -2,6 +2,7 @@ package io.cairn.engine.salvage;
 
 import io.cairn.engine.directory.AccessSource;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Image;
 import io.cairn.engine.directory.ImageParity;
@@ -33,6 +34,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the readable keys of a stopped data directory into a new one, without changing the source.
@@ -60,12 +62,19 @@ public final class Salvage implements InitialData {
     private final RowView rows;
     private final AppliedState state;
     private final Path wal;
+    private final @Nullable String dataSet;
     private final DialectHistory dialects;
     private final CommandExecutor executor;
     private final Losses losses;
     private long offset;
 
-    private Salvage(RowView rows, int databases, Path wal, DialectHistory dialects, CommandExecutor executor)
+    private Salvage(
+            RowView rows,
+            int databases,
+            Path wal,
+            @Nullable String dataSet,
+            DialectHistory dialects,
+            CommandExecutor executor)
             throws IOException {
         AppliedState stored = StateRows.readSalvaged(rows, databases);
         if (stored == null) {
@@ -74,6 +83,7 @@ public final class Salvage implements InitialData {
         this.rows = rows;
         this.state = stored;
         this.wal = wal;
+        this.dataSet = dataSet;
         this.dialects = dialects;
         this.losses = new Losses(state.hasSlots());
         this.executor = new SalvageExecutor(executor, losses);
@@ -94,6 +104,7 @@ public final class Salvage implements InitialData {
             }
             String generation = generation(data);
             Path wal = data.effectiveWal(generation);
+            String dataSet = new DataSetId(data.generation(generation)).get();
             Path image = data.image(generation);
             if (Files.exists(image) && !isIntact(image)) {
                 // Beside the new data, because the temporary directory may be much smaller.
@@ -111,7 +122,7 @@ public final class Salvage implements InitialData {
                 Salvage newest = null;
                 for (RowView rows :
                         Stream.of(flushed, saved).filter(Objects::nonNull).toList()) {
-                    Salvage next = new Salvage(rows, target.databases(), wal, data.dialects(), executor);
+                    Salvage next = new Salvage(rows, target.databases(), wal, dataSet, data.dialects(), executor);
                     newest = newest == null || next.offset >= newest.offset ? next : newest;
                 }
                 if (newest == null) {
@@ -170,6 +181,11 @@ public final class Salvage implements InitialData {
     @Override
     public void into(EntrySink sink) throws IOException {
         new ReadableKeys(rows, state, AccessSource.NONE, losses, () -> false).copyTo(sink, null);
+    }
+
+    @Override
+    public @Nullable String dataSet() {
+        return dataSet;
     }
 
     @Override
