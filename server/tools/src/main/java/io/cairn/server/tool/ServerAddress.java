@@ -3,13 +3,19 @@ package io.cairn.server.tool;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /**
  * The connection options of redis-cli. Once they are parsed, any thread may connect.
+ *
+ * <p>A URI that selects a database is a usage error, unless the command has asked for it with {@link #withDatabase}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -35,6 +41,12 @@ public final class ServerAddress {
     @Mixin
     private Login login = new Login();
 
+    @Spec
+    private @Nullable CommandSpec spec;
+
+    private boolean acceptsDatabase;
+    private OptionalInt database = OptionalInt.empty();
+
     /** As in redis-cli, the parts of the URI override earlier options and are overridden by later ones. */
     @Option(
             names = {"-u", "--uri"},
@@ -42,9 +54,21 @@ public final class ServerAddress {
             converter = ServerUri.Converter.class,
             description = "The server as redis://[[USER:]PASSWORD@]HOST[:PORT], or rediss://... for TLS")
     void uri(ServerUri uri) {
+        if (uri.selectsDatabase() && !acceptsDatabase) {
+            throw new ParameterException(Objects.requireNonNull(spec).commandLine(), ServerUri.WHOLE_SERVER);
+        }
+        Integer named = uri.database();
+        database = named == null ? database : OptionalInt.of(named);
         host = Objects.requireNonNullElse(uri.host(), host);
         port = Objects.requireNonNullElse(uri.port(), port);
         login.apply(uri);
+    }
+
+    /** Creates the options of a command that honours {@link #database}. */
+    public static ServerAddress withDatabase() {
+        ServerAddress server = new ServerAddress();
+        server.acceptsDatabase = true;
+        return server;
     }
 
     /** Selects a server without parsing options. */
@@ -59,12 +83,16 @@ public final class ServerAddress {
     /**
      * Selects one of several servers by {@code HOST:PORT}, or by a URI whose parts override the login.
      *
-     * @throws TypeConversionException if the text is neither; it is not quoted, because it may contain a password
+     * @throws TypeConversionException if the text is neither, or selects a database; it is not quoted, because it may
+     *     contain a password
      */
     public static ServerAddress parse(String text, Login login) throws IOException {
         boolean isUri = text.contains("://");
         if (isUri || text.matches("[^@/]+:[0-9]+")) {
             ServerUri uri = ServerUri.parse(isUri ? text : "redis://" + text);
+            if (uri.selectsDatabase()) {
+                throw new TypeConversionException(ServerUri.WHOLE_SERVER);
+            }
             String host = uri.host();
             Integer port = uri.port();
             if (host != null && port != null) {
@@ -77,6 +105,11 @@ public final class ServerAddress {
     /** The value of {@code --port}. */
     public int port() {
         return port;
+    }
+
+    /** The database that the URI names. Connections do not select it. */
+    public OptionalInt database() {
+        return database;
     }
 
     /** The credentials and TLS options. */

@@ -8,19 +8,21 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/**
- * The value of {@code -u}, with the syntax of redis-cli. A part that the URI omits is null. The database number is
- * accepted and ignored, because no command depends on it.
- */
+/** The value of {@code -u}, with the syntax of redis-cli. A part that the URI omits is null. */
 record ServerUri(
         boolean isSecure,
         @Nullable String user,
         @Nullable String password,
         @Nullable String host,
-        @Nullable Integer port) {
+        @Nullable Integer port,
+        @Nullable Integer database) {
+    static final String WHOLE_SERVER =
+            "this command applies to all databases of a server: remove the database number from the URI";
+
     private static final Pattern SYNTAX = Pattern.compile(
             "(?:redis|valkey)(?<tls>s)?://(?:(?:(?<user>[^:]*):)?(?<password>.*)@)?"
-                    + "(?:\\[(?<ipv6>[^]@]+)]|(?<host>[^:/@\\[]+))?(?::(?<port>[0-9]{1,5}))?(?:/[0-9]*)?",
+                    + "(?:\\[(?<ipv6>[^]@]+)]|(?<host>[^:/@\\[]+))?(?::(?<port>[0-9]{1,5}))?"
+                    + "(?:/(?<database>[0-9]{1,9})?)?",
             Pattern.CASE_INSENSITIVE);
 
     /** Parses a URI. An error never quotes it, because it may contain a password. */
@@ -34,7 +36,17 @@ record ServerUri(
                 decode(uri.group("user")),
                 decode(uri.group("password")),
                 uri.group("ipv6") == null ? uri.group("host") : uri.group("ipv6"),
-                uri.group("port") == null ? null : Integer.valueOf(uri.group("port")));
+                number(uri.group("port")),
+                number(uri.group("database")));
+    }
+
+    /** Whether it names a database other than 0, which is where every connection starts and which many URIs spell out. */
+    boolean selectsDatabase() {
+        return database != null && database != 0;
+    }
+
+    private static @Nullable Integer number(@Nullable String digits) {
+        return digits == null ? null : Integer.valueOf(digits);
     }
 
     private static @Nullable String decode(@Nullable String part) {

@@ -89,6 +89,28 @@ class CairnTest {
         }
     }
 
+    /** {@code ExportDatabaseIT} shows that the one exception honours the database. */
+    @TestFactory
+    Stream<DynamicTest> everyOtherCommandRefusesTheDatabaseOfAUri() {
+        String uri = "redis://:secret@127.0.0.1:1/2";
+        Stream<String> withOption = commands()
+                .filter(command -> command.findOption("--uri") != null)
+                .map(command -> command.qualifiedName().substring("cairn ".length()))
+                .filter(name -> !name.equals("backup export"))
+                .map(name -> name + " -u " + uri);
+        Stream<String> withParameters = Stream.of(
+                "migrate " + uri + " 127.0.0.1:1",
+                "migrate 127.0.0.1:1 " + uri,
+                "migrate --check 127.0.0.1:1 127.0.0.1:1 " + uri);
+        return Stream.concat(withOption, withParameters)
+                .map(line -> DynamicTest.dynamicTest(line, () -> {
+                    Run run = run("cairn", line);
+                    assertEquals(2, run.status(), run.messages());
+                    assertTrue(run.messages().contains("remove the database number"), run.messages());
+                    assertFalse(run.messages().contains("secret"), run.messages());
+                }));
+    }
+
     @Test
     void reportsAUsageErrorInOneLine() {
         assertEquals(

@@ -14,12 +14,21 @@ import picocli.CommandLine.TypeConversionException;
 class ServerUriTest {
     @Test
     void parsesTheFormsOfRedisCli() {
-        assertEquals(new ServerUri(false, null, null, null, null), ServerUri.parse("redis://"));
-        assertEquals(new ServerUri(true, null, null, "a_b", 1), ServerUri.parse("REDISS://a_b:1/15"));
-        assertEquals(new ServerUri(false, null, "word", "::1", 2), ServerUri.parse("valkey://word@[::1]:2"));
-        assertEquals(new ServerUri(false, null, "word", "h", null), ServerUri.parse("redis://:word@h/"));
-        assertEquals(new ServerUri(false, "m e", "a+:@/@", "h", 3), ServerUri.parse("redis://m%20e:a+:%40/@@h:3"));
-        for (String invalid : List.of("h:1", "http://h", "redis://h:x", "redis://h/x", "redis://%@h", "redis://[::1")) {
+        assertEquals(new ServerUri(false, null, null, null, null, null), ServerUri.parse("redis://"));
+        assertEquals(new ServerUri(true, null, null, "a_b", 1, 15), ServerUri.parse("REDISS://a_b:1/15"));
+        assertEquals(new ServerUri(false, null, "word", "::1", 2, null), ServerUri.parse("valkey://word@[::1]:2"));
+        assertEquals(new ServerUri(false, null, "word", "h", null, null), ServerUri.parse("redis://:word@h/"));
+        assertEquals(
+                new ServerUri(false, "m e", "a+:@/@", "h", 3, null), ServerUri.parse("redis://m%20e:a+:%40/@@h:3"));
+        for (String invalid : List.of(
+                "h:1",
+                "http://h",
+                "redis://h:x",
+                "redis://h/x",
+                "redis://h/-1",
+                "redis://h/4294967296",
+                "redis://%@h",
+                "redis://[::1")) {
             assertThrows(TypeConversionException.class, () -> ServerUri.parse(invalid), invalid);
         }
     }

@@ -30,6 +30,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.stream.IntStream;
 
 /**
  * Exports keys from a data directory that no server is using.
@@ -86,23 +88,36 @@ public final class RestoredData implements Closeable {
         return new RestoredData(configuration, engine);
     }
 
+    /** Returns the databases that have a matching key, which may have expired. */
+    public List<Integer> databasesWith(byte[] pattern) {
+        CommittableBatch batch = new CommittableBatch(engine.context(), true);
+        return IntStream.range(0, engine.keyspace().state().databases())
+                .filter(db -> !names(batch, db, pattern).isEmpty())
+                .boxed()
+                .toList();
+    }
+
+    private List<? extends Reply> names(CommittableBatch batch, int db, byte[] pattern) {
+        return engine.keyspace().state().keys(db) == 0
+                ? List.of()
+                : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items();
+    }
+
     /**
      * Emits commands that recreate the matching keys of all databases. Expired keys are skipped: restoring one would
      * delete the target's key.
      *
+     * @param target the database that receives all keys; if it is empty, each key keeps its database
      * @param confirmed waits for the results of the commands so far, if there are any, and throws if one has failed
      */
-    public Exported each(byte[] pattern, Sink sink, Flushable confirmed) throws IOException {
+    public Exported each(byte[] pattern, OptionalInt target, Sink sink, Flushable confirmed) throws IOException {
         long keys = 0;
         long expired = 0;
         CommittableBatch batch = new CommittableBatch(engine.context(), true);
         RowPrefetcher prefetcher = new RowPrefetcher(engine.context());
         for (int db = 0; db < engine.keyspace().state().databases(); db++) {
-            if (engine.keyspace().state().keys(db) == 0) {
-                continue;
-            }
             boolean isSelected = false;
-            List<? extends Reply> names = ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items();
+            List<? extends Reply> names = names(batch, db, pattern);
             for (int i = 0; i < names.size(); i++) {
                 if (i % PREFETCHED_KEYS == 0 && prefetcher.hasDisk()) {
                     prefetcher.loadForScan(dryRuns(db, names.subList(i, Math.min(names.size(), i + PREFETCHED_KEYS))));
@@ -114,7 +129,8 @@ public final class RestoredData implements Closeable {
                     continue;
                 }
                 if (!isSelected) {
-                    sink.take(ascii("SELECT"), ascii(Integer.toString(db)));
+                    sink.take(ascii("SELECT"), ascii(Integer.toString(target.orElse(db))));
+                    confirmed.flush(); // after a refused SELECT, the keys would replace those of another database
                     isSelected = true;
                 }
                 if (export(batch, db, key, sink, confirmed)) {

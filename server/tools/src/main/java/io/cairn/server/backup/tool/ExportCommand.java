@@ -20,6 +20,8 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -64,14 +66,16 @@ final class ExportCommand implements Callable<Integer> {
 
     @Option(
             names = "--to-server",
-            description = "Send the keys to the server given by --host and --port, replacing keys of the same name")
+            description = "Send the keys to the server given by --host and --port, replacing keys of the same name."
+                    + " Each key keeps its database, unless --uri ends in /DATABASE. All keys then go there, and they"
+                    + " must come from one database")
     private boolean toServer;
 
     @Mixin
     private DataOptions data = new DataOptions();
 
     @Mixin
-    private ServerAddress server = new ServerAddress();
+    private ServerAddress server = ServerAddress.withDatabase();
 
     @Mixin
     private JsonOption json = new JsonOption();
@@ -95,6 +99,9 @@ final class ExportCommand implements Callable<Integer> {
         if (dumpFile != null && !pattern.equals("*")) {
             throw new IllegalArgumentException("--dump exports all keys and cannot be combined with --keys");
         }
+        if (!toServer && server.database().isPresent()) {
+            throw new IllegalArgumentException("the database of --uri applies only to --to-server");
+        }
         Path file = commandFile == null ? dumpFile : commandFile;
         if (file != null && Files.exists(file)) {
             throw new IOException("file " + file + " already exists");
@@ -107,14 +114,7 @@ final class ExportCommand implements Callable<Integer> {
                 } else if (commandFile != null) {
                     report(write(from, commandFile), "in " + commandFile);
                 } else {
-                    try (ServerSession connection = server.connect()) {
-                        RestoredData.Exported sent = from.each(
-                                pattern.getBytes(StandardCharsets.UTF_8),
-                                connection::sendOneOfMany,
-                                connection::awaitAnswers);
-                        connection.awaitAnswers();
-                        report(sent, "sent");
-                    }
+                    send(from);
                 }
                 if (pattern.equals("*")) {
                     sayWhatIsOmitted(from, configuration);
@@ -122,6 +122,25 @@ final class ExportCommand implements Callable<Integer> {
                 return 0;
             }
         });
+    }
+
+    private void send(RestoredData from) throws IOException {
+        byte[] keys = pattern.getBytes(StandardCharsets.UTF_8);
+        OptionalInt target = server.database();
+        if (target.isPresent()) {
+            List<Integer> databases = from.databasesWith(keys);
+            if (databases.size() > 1) {
+                throw new ToolException(
+                        "the URI names database " + target.getAsInt() + ", but the keys are in the databases "
+                                + databases,
+                        "remove the database from the URI so that each key keeps its own, or narrow --keys");
+            }
+        }
+        try (ServerSession connection = server.connect()) {
+            RestoredData.Exported sent = from.each(keys, target, connection::sendOneOfMany, connection::awaitAnswers);
+            connection.awaitAnswers();
+            report(sent, target.isPresent() ? "sent to database " + target.getAsInt() : "sent");
+        }
     }
 
     private void sayWhatIsOmitted(RestoredData from, Configuration configuration) {
@@ -152,7 +171,10 @@ final class ExportCommand implements Callable<Integer> {
             RestoredData.Exported exported;
             try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(unfinished))) {
                 exported = from.each(
-                        pattern.getBytes(StandardCharsets.UTF_8), args -> RequestEncoder.write(out, args), out);
+                        pattern.getBytes(StandardCharsets.UTF_8),
+                        OptionalInt.empty(),
+                        args -> RequestEncoder.write(out, args),
+                        out);
             }
             Files.move(unfinished, file);
             return exported;
