@@ -186,7 +186,7 @@ public final class Directives {
             .directive(Kind.YES_NO, "appendonly", "yes")
             .effect("the WAL is always enabled unless wal is no")
             .doc(
-                    "Which files of a Redis server the first start prefers to load: the append-only files with yes, the RDB file with no. With no, INFO reports aof_enabled:0, so that clients wait for replicas with WAIT instead of WAITAOF.");
+                    "Which files of a Redis server the first start loads if it finds both kinds: the append-only files with yes, the RDB file with no. It must then be set explicitly. With no, INFO reports aof_enabled:0, so that clients wait for replicas with WAIT instead of WAITAOF.");
     public static final Directive SAVE = WAL_AND_DURABILITY
             .directive(Kind.SAVE_POINTS, "save", "3600 1 300 100 60 10000")
             .effect(
@@ -200,7 +200,8 @@ public final class Directives {
             .doc("Whether writes are refused after a failed RDB save, until a retry succeeds.");
     public static final Directive DBFILENAME = WAL_AND_DURABILITY
             .directive(Kind.FILE_NAME, "dbfilename", "dump.rdb")
-            .doc("Name of the RDB file that SAVE and BGSAVE write in dir.");
+            .doc(
+                    "Name of the RDB file that SAVE and BGSAVE write in dir. An existing file that the server has neither saved nor loaded is first renamed to NAME.not-loaded-N.");
     public static final Directive DUMP_FORMAT = WAL_AND_DURABILITY
             .directive(Kind.CHOICE, "dump-format", "redis")
             .choices("redis", "redis-8.8", "valkey", "valkey-9.0")

@@ -34,6 +34,7 @@ final class FirstStartIT {
     private static final Charset BYTES = StandardCharsets.ISO_8859_1;
     private static final String FIRST = request("SELECT", "0") + request("SET", "first", "1");
     private static final String LAST = request("SET", "last", "2");
+    private static final String FOREIGN = "REDIS0009\u00fe\0\0\1k\1v\u00ff" + "\0".repeat(8);
 
     private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
@@ -142,6 +143,17 @@ final class FirstStartIT {
     }
 
     @Test
+    void looksForFilesUntilTheFirstWrite() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            assertServes("");
+        }
+        Path copied = write("redis/dump.rdb", FOREIGN);
+        assertThrows(IOException.class, () -> start().close());
+        Files.move(copied, data.resolve("dump.rdb"));
+        assertServes("k");
+    }
+
+    @Test
     void ownDumpFileTakesPrecedenceWithoutAWal() throws IOException {
         write("appendonly.aof", FIRST);
         try (RunningServer server = start("--engine", "memory", "--wal", "no");
@@ -164,7 +176,7 @@ final class FirstStartIT {
         }
         assertServes("own");
         assertEquals(0, logged("not loaded"));
-        write("dump.rdb", "REDIS0009\u00fe\0\0\1k\1v\u00ff" + "\0".repeat(8));
+        write("dump.rdb", FOREIGN);
         Path manifest = write("appendonlydir/appendonly.aof.manifest", "file 1.aof seq 1 type i\n");
         assertServes("own");
         assertEquals(1, logged(data.resolve("dump.rdb").toString()));

@@ -120,7 +120,7 @@ public record DataFiles(Path named, List<Path> files) {
         for (Path path : paths) {
             Path named = given(path).named;
             if (named.startsWith(directory)) {
-                new KnownFiles(directory).add(named);
+                new KnownFiles(directory).add(named, KnownFiles.Use.LOADED);
             }
         }
     }

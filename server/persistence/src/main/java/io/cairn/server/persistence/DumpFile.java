@@ -7,6 +7,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -24,6 +25,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -35,6 +37,10 @@ import org.slf4j.LoggerFactory;
  * The server's dump file ({@code dir}/{@code dbfilename}), which is written from a checkpoint and imported at the first
  * start.
  *
+ * <p>A save replaces only a file that this node has saved or loaded. Any other dump file may be the last copy of its
+ * data, so it is first renamed to {@code NAME.not-loaded-N}. Refusing the save instead would stop the writes of a server
+ * with save points, and lose those of a server without a WAL.
+ *
  * <p>The caller serializes saves.
  *
  * <p><i>Thread-safe.</i>
@@ -43,6 +49,7 @@ public final class DumpFile implements SnapshotSource {
     private static final Logger LOG = LoggerFactory.getLogger(DumpFile.class);
 
     private static final int MAGIC_BYTES = 5;
+    private static final int EMPTY_BYTES_MAX = 1024; // well above the size of the header
 
     private final Configuration configuration;
     private final Clock clock;
@@ -68,14 +75,16 @@ public final class DumpFile implements SnapshotSource {
      * @param mayProceed checked once the save can be aborted, to catch a {@link #abort} that came before that
      */
     long save(Engine engine, BooleanSupplier mayProceed) throws IOException {
-        requireNoOther(path());
+        Path file = path(); // CONFIG SET may change it during the save
+        KnownFiles known = new KnownFiles(directory());
+        requireNoOther(file);
         try (Checkpoint checkpoint = engine.checkpoint()) {
             saved = checkpoint;
             if (!mayProceed.getAsBoolean()) {
                 abort();
             }
-            write(checkpoint, engine.sortQuota(true), path());
-            new KnownFiles(directory()).add(path());
+            write(checkpoint, engine.sortQuota(true), file, writer -> keepIfForeign(file, known));
+            known.add(file, KnownFiles.Use.SAVED);
             return checkpoint.keys();
         } finally {
             saved = null;
@@ -84,6 +93,11 @@ public final class DumpFile implements SnapshotSource {
 
     /** Writes all keys of a checkpoint to a file, replacing any existing one. */
     public void write(Checkpoint checkpoint, SortQuota sort, Path file) throws IOException {
+        write(checkpoint, sort, file, writer -> {});
+    }
+
+    /** Runs {@code last} after the last key, shortly before the file is replaced. */
+    private void write(Checkpoint checkpoint, SortQuota sort, Path file, RdbFile.Content last) throws IOException {
         AppliedState state = checkpoint.state();
         RdbHeader header = new RdbHeader(
                 clock.wallMillis() / 1000,
@@ -118,7 +132,24 @@ public final class DumpFile implements SnapshotSource {
                         "the dump file omits idempotent producer state (dump-format is valkey) streams={}",
                         writer.streamsWithoutProducerState());
             }
+            last.write(writer);
         });
+    }
+
+    private static void keepIfForeign(Path file, KnownFiles known) throws IOException {
+        if (!Files.exists(file) || Files.size(file) == 0 || known.isSaved(file) || known.isLoaded(file)) {
+            return;
+        }
+        Path kept;
+        int number = 1;
+        do {
+            kept = file.resolveSibling(file.getFileName() + ".not-loaded-" + number++);
+        } while (Files.exists(kept, LinkOption.NOFOLLOW_LINKS));
+        Files.move(file, kept);
+        LocalFiles.sync(file.resolveSibling(""));
+        LOG.warn(
+                "renamed a dump file that this server has neither loaded nor saved; delete it if you do not need it file={}",
+                kept);
     }
 
     /** Refuses to overwrite anything but a dump file, because the directory also holds other files. */
@@ -174,10 +205,25 @@ public final class DumpFile implements SnapshotSource {
         }
         RdbFields fields = new RdbFields();
         read(path(), sink, fields);
-        new KnownFiles(directory()).add(path());
+        new KnownFiles(directory()).addIfUnknown(path()); // the engine discards the keys unless they fit its WAL
         return fields.origin()
                 .map(origin -> new Position(origin.replicationId(), origin.offset(), origin.streamDb()))
                 .orElse(null);
+    }
+
+    /** Returns whether the file, which must exist, is one that this node saved while it had no data. */
+    boolean isOwnAndEmpty() throws IOException {
+        if (Files.size(path()) > EMPTY_BYTES_MAX || !new KnownFiles(directory()).isSaved(path())) {
+            return false;
+        }
+        boolean[] hasLibrary = {false};
+        EntrySink sink = new EntrySink.Discarding() {
+            @Override
+            public void library(byte[] code) {
+                hasLibrary[0] = true;
+            }
+        };
+        return read(path(), sink, new RdbFields()) == 0 && !hasLibrary[0];
     }
 
     @Override

@@ -21,9 +21,12 @@ import org.slf4j.LoggerFactory;
  * Imports another server's files into a keyspace that has never been written to: the files that {@code load-rdb} names,
  * or else those in the data directory.
  *
- * <p>Append-only files take precedence over the dump file, because they are more complete, unless {@code appendonly no}
- * is set. If the dump file is this node's only persistence ({@code wal no}), one that the node wrote itself takes
- * precedence over everything.
+ * <p>If there are both append-only files and a dump file, {@code appendonly} must be given, and chooses as it does in
+ * Redis. Nothing else can tell which is current: Redis leaves its AOF behind when it is switched off, and a copy has new
+ * modification times. If the dump file is this node's only persistence ({@code wal no}), one that the node wrote itself
+ * takes precedence over everything.
+ *
+ * <p>If there are no such files, those in a subdirectory are reported; see {@link MisplacedFiles}.
  *
  * <p>Files are never loaded into a keyspace that has data; each ignored file is logged once.
  *
@@ -67,15 +70,28 @@ public final class FirstStart {
         }
         boolean saved = !engine.options().log() && Files.exists(dump.path()) && RdbWriter.hasWritten(dump.path());
         if (!named.isEmpty() && !saved) {
-            load(engine, DataFiles.at(Path.of(named).toAbsolutePath()), "leave load-rdb out");
+            Path file = Path.of(named).toAbsolutePath();
+            load(engine, DataFiles.at(file), "leave load-rdb out");
+            if (Files.exists(dump.path()) && Files.isSameFile(file, dump.path())) {
+                known.add(dump.path(), KnownFiles.Use.LOADED);
+            }
             return;
         }
         if (!named.isEmpty()) {
             LOG.warn("load-rdb ignored, the node's own dump file takes precedence file={}", named);
         }
-        List<Path> found = found(saved || !configuration.isYes(Directives.APPENDONLY));
+        List<Path> found = found(directory, saved || !configuration.isYes(Directives.APPENDONLY));
+        if (!saved && found.contains(dump.path()) && dump.isOwnAndEmpty()) {
+            found.remove(dump.path());
+        }
         if (found.isEmpty()) {
+            MisplacedFiles.check(directory, subdirectory -> found(subdirectory, false));
             return;
+        }
+        if (found.size() > 1 && !saved && configuration.origin(Directives.APPENDONLY) == null) {
+            throw new IOException("both the AOF " + found.get(0) + " and the dump file " + found.get(1)
+                    + " exist, and either may be outdated: set appendonly as the old server had it, to yes for the AOF"
+                    + " or to no for the dump file");
         }
         long keys = load(engine, DataFiles.at(found.get(0)), "move " + found.get(0) + " away");
         for (Path other : found.subList(1, found.size())) {
@@ -86,21 +102,20 @@ public final class FirstStart {
             } else {
                 LOG.info(message, found.get(0), keys, other);
             }
+            known.add(other, KnownFiles.Use.IGNORED);
         }
-        for (Path each : found) {
-            known.add(each);
-        }
+        known.add(found.get(0), KnownFiles.Use.LOADED);
     }
 
-    /** Returns the loadable files in the data directory, in order of precedence. */
-    private List<Path> found(boolean dumpFirst) throws IOException {
+    /** Returns the loadable files in a directory, in order of precedence. */
+    private List<Path> found(Path parent, boolean dumpFirst) throws IOException {
         List<Path> found = new ArrayList<>();
         Path appendOnly = DataFiles.appendOnly(
-                directory, configuration.text(Directives.APPENDDIRNAME), configuration.text(Directives.APPENDFILENAME));
+                parent, configuration.text(Directives.APPENDDIRNAME), configuration.text(Directives.APPENDFILENAME));
         if (appendOnly != null) {
             found.add(appendOnly);
         }
-        Path file = dump.path();
+        Path file = parent.resolve(configuration.text(Directives.DBFILENAME));
         if (Files.exists(file)) {
             found.add(dumpFirst ? 0 : found.size(), file);
         }
@@ -108,13 +123,12 @@ public final class FirstStart {
     }
 
     private void logOtherFiles() throws IOException {
-        for (Path file : found(false)) {
-            if (!known.contains(file)) {
+        for (Path file : found(directory, false)) {
+            if (known.addIfUnknown(file)) {
                 LOG.warn(
                         "not loaded, since the data directory holds data already; to have it loaded, start with an"
                                 + " empty directory as dir and this as load-rdb file={}",
                         file);
-                known.add(file);
             }
         }
     }

@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.platform.files.StateFile;
+import io.cairn.snapshot.rdb.RdbWriter;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -10,13 +11,16 @@ import java.util.List;
 
 /**
  * Records the dump and append-only files in the data directory that the node has seen, so that it can detect files
- * added later.
+ * added later, and knows which dump file a save may replace.
  *
  * <pre>
- *   KNOWN-FILES := 'cairn 1' LF ( bytes ' ' modified ' ' name LF )*      modified in Unix milliseconds
+ *   KNOWN-FILES := 'cairn 1' LF ( [ 'loaded:' | 'ignored:' ] bytes ' ' modified ' ' name LF )*
  * </pre>
  *
- * A file that has changed since it was recorded is unknown. If this list is missing or has another format, all are.
+ * The time is in Unix milliseconds. A line without a label stands for a file that the node has saved. Up to release 1.5
+ * no line had a label, so such a line counts as a save only if the file is also in the form that Cairn writes.
+ *
+ * <p>A file that has changed since it was recorded is unknown. If this list is missing or has another format, all are.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -24,6 +28,19 @@ final class KnownFiles {
     private static final String NAME = "KNOWN-FILES";
     private static final String FORMAT = "cairn 1";
     private static final int FIELDS = 3;
+
+    /** What the node has done with a file. */
+    enum Use {
+        SAVED(""),
+        LOADED("loaded:"),
+        IGNORED("ignored:");
+
+        private final String label;
+
+        Use(String label) {
+            this.label = label;
+        }
+    }
 
     private final Path directory;
     private final StateFile list;
@@ -33,21 +50,38 @@ final class KnownFiles {
         this.list = new StateFile(directory.resolve(NAME), ".tmp");
     }
 
-    /**
-     * Returns whether the file is known and unchanged: the node has written it, loaded it, or logged that it was
-     * ignored.
-     */
-    synchronized boolean contains(Path file) throws IOException {
-        return lines().contains(line(file));
+    /** Returns whether the node has saved this file, and it is unchanged. */
+    synchronized boolean isSaved(Path file) throws IOException {
+        return has(file, Use.SAVED) && RdbWriter.hasWritten(file);
+    }
+
+    /** Returns whether the node has loaded this file, and it is unchanged. */
+    synchronized boolean isLoaded(Path file) throws IOException {
+        return has(file, Use.LOADED);
+    }
+
+    /** Records a file as ignored unless it is known, and returns whether it was unknown. */
+    synchronized boolean addIfUnknown(Path file) throws IOException {
+        for (Use use : Use.values()) {
+            if (has(file, use)) {
+                return false;
+            }
+        }
+        add(file, Use.IGNORED);
+        return true;
     }
 
     /** Records a file with its current size and modification time. */
-    synchronized void add(Path file) throws IOException {
+    synchronized void add(Path file, Use use) throws IOException {
         List<String> lines = new ArrayList<>(lines());
         lines.removeIf(line ->
                 line.split(" ", FIELDS).length == FIELDS && line.split(" ", FIELDS)[FIELDS - 1].equals(name(file)));
-        lines.add(line(file));
+        lines.add(use.label + line(file));
         list.writeUnsynced(out -> out.write((String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private boolean has(Path file, Use use) throws IOException {
+        return lines().contains(use.label + line(file));
     }
 
     private List<String> lines() throws IOException {

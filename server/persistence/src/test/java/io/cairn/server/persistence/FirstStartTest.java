@@ -31,6 +31,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -287,10 +289,29 @@ final class FirstStartTest {
     // ---- precedence
 
     @Test
-    void appendOnlyFilesTakePrecedenceOverTheDumpFile() throws IOException {
+    void refusesToChooseBetweenAppendOnlyFilesAndTheDumpFile() throws IOException {
+        Path dump = write("dump.rdb", snapshot(false, "current", "v", 0));
+        Path single = write("appendonly.aof", FIRST);
+        assertStartNames(dump, single);
+        Files.move(single, Files.createDirectory(data.resolve("appendonlydir")).resolve("1.aof"));
+        assertStartNames(dump, write("appendonlydir/appendonly.aof.manifest", "file 1.aof seq 1 type i\n"));
+        assertLoads("current", "--appendonly", "no");
+        assertLoads("current");
+    }
+
+    private void assertStartNames(Path... files) {
+        String message =
+                String.valueOf(assertThrows(IOException.class, () -> load()).getMessage());
+        for (Path file : files) {
+            assertTrue(message.contains(file.toString()), message);
+        }
+    }
+
+    @Test
+    void appendOnlyFilesTakePrecedenceIfAppendonlyIsOn() throws IOException {
         write("dump.rdb", snapshot(false, "old", "v", 0));
         write("appendonly.aof", FIRST);
-        assertLoads("first");
+        assertLoads("first", "--appendonly", "yes");
         assertEquals(1, logged("not loaded"));
         assertLoads("first");
         assertEquals(1, logged("not loaded"));
@@ -314,5 +335,45 @@ final class FirstStartTest {
         write("dump.rdb", snapshot(false, "old", "v", 0));
         write("appendonly.aof");
         assertLoads("old");
+    }
+
+    // ---- subdirectories
+
+    @Test
+    void refusesToStartEmptyAboveTheFilesOfRedis() throws IOException {
+        write("lost+found/#12");
+        write("instances/second/CURRENT");
+        write("cairn.log");
+        assertLoads("");
+        for (String name :
+                List.of("redis/appendonly.aof", "redis/appendonlydir/appendonly.aof.manifest", "redis/6379/dump.rdb")) {
+            Path file = write(name, FIRST);
+            assertStartNames(file);
+            Files.delete(file);
+        }
+        Path dump = write("redis/dump.rdb", snapshot(false, "copied", "v", 0));
+        assertStartNames(dump);
+        assertLoads("copied", "--load-rdb", dump.toString());
+        assertLoads("copied");
+    }
+
+    @Test
+    void ignoresTheFilesOfOtherInstances() throws IOException {
+        for (String name : List.of("other", "nodes/7000", "instances/second", "lost+found")) {
+            write(name + "/dump.rdb", snapshot(false, "other", "v", 0));
+        }
+        write("other/CURRENT");
+        write("nodes/7000/CURRENT");
+        assertLoads("");
+        assertEquals(0, logged("dump.rdb"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {".profile", ".git/HEAD", "src/Main.java"})
+    void onlyWarnsInADirectoryWithAnotherPurpose(String unrelated) throws IOException {
+        write(unrelated);
+        Path dump = write("project/dump.rdb", snapshot(false, "other", "v", 0));
+        assertLoads("");
+        assertEquals(1, logged(dump.toString()));
     }
 }
