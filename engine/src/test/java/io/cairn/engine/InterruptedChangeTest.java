@@ -65,6 +65,20 @@ class InterruptedChangeTest {
     }
 
     @Test
+    void directoriesOfOtherProgramsAreNotTakenForLeftovers() throws IOException {
+        Path data = path.resolve("data");
+        Path checkpoints = data.resolve("checkpoints");
+        Path model = Files.createDirectories(checkpoints.resolve("checkpoint-500"));
+        IOException refused = assertThrows(IOException.class, this::open);
+        assertTrue(String.valueOf(refused.getMessage()).contains(checkpoints.toString()), refused.getMessage());
+        Files.delete(model);
+        open().close();
+        Path sources = Files.createDirectories(data.resolve("gen-java"));
+        open().close();
+        assertTrue(Files.exists(sources));
+    }
+
+    @Test
     void restoreMarkerOfFormat1BlocksStartupAndRestoreRestarts() throws IOException {
         Path data = path.resolve("data");
         Path leftover =

@@ -76,6 +76,7 @@ public final class DataDirectory implements Closeable {
     private static final String FORMAT = "cairn 1 ";
     private static final String MODULE_FORMAT = "cairn 2 ";
     private static final String DIALECT_FORMAT = "cairn 3 ";
+    private static final String CHECKPOINTS = "checkpoints";
     private static final String GENERATION = "gen-";
     private static final String TEMPORARY = "temp-";
     private static final String REPLACED = "replaced";
@@ -304,7 +305,7 @@ public final class DataDirectory implements Closeable {
 
     /** Returns a path for a checkpoint and creates its parent directory. */
     public Path checkpoint(String name) throws IOException {
-        return Files.createDirectories(root.resolve("checkpoints")).resolve(name);
+        return Files.createDirectories(root.resolve(CHECKPOINTS)).resolve(name);
     }
 
     /** Reads CURRENT, or returns null if the directory holds no data yet. */
@@ -318,6 +319,7 @@ public final class DataDirectory implements Closeable {
                 throw new IOException("data directory " + root + " holds "
                         + generations.get(0).getFileName() + " but no file CURRENT: " + howToRestoreCurrent());
             }
+            requireNoForeignCheckpoints();
             return null;
         }
         String line = text.strip();
@@ -355,6 +357,23 @@ public final class DataDirectory implements Closeable {
         }
         newestType = newestType.max(type);
         return new Current(words[2], stage);
+    }
+
+    /** Each start empties that directory, but other programs use the same name, and the default of dir is ".". */
+    private void requireNoForeignCheckpoints() throws IOException {
+        Path checkpoints = root.resolve(CHECKPOINTS);
+        if (!Files.exists(checkpoints)) {
+            return;
+        }
+        if (Files.isDirectory(checkpoints)) {
+            try (Stream<Path> files = Files.list(checkpoints)) {
+                if (files.findAny().isEmpty()) {
+                    return;
+                }
+            }
+        }
+        throw new IOException(checkpoints + " does not belong to a data directory, but the server would delete it at"
+                + " each start: choose another dir, or move it away");
     }
 
     /** Returns the JSON dialects of the WAL, as of the last time that CURRENT was read or written. */
@@ -561,9 +580,10 @@ public final class DataDirectory implements Closeable {
         return named(GENERATION);
     }
 
+    /** Returns the entries in whose names a number follows the prefix. Others, such as gen-java, are not the server's. */
     private List<Path> named(String prefix) throws IOException {
         try (Stream<Path> files = Files.list(root)) {
-            return files.filter(path -> path.getFileName().toString().startsWith(prefix))
+            return files.filter(path -> path.getFileName().toString().matches(Pattern.quote(prefix) + "[0-9].*"))
                     .sorted()
                     .toList();
         }
@@ -656,7 +676,7 @@ public final class DataDirectory implements Closeable {
         for (Path unfinished : named(TEMPORARY + GENERATION)) {
             LocalFiles.deleteRecursively(unfinished);
         }
-        LocalFiles.deleteRecursively(root.resolve("checkpoints"));
+        LocalFiles.deleteRecursively(root.resolve(CHECKPOINTS));
         LocalFiles.deleteRecursively(temporary("cut-off"));
         LocalFiles.deleteRecursively(temporary(REPLACED));
         Files.deleteIfExists(file(CURRENT).temporary());
