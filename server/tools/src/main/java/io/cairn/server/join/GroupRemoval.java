@@ -113,8 +113,7 @@ final class GroupRemoval {
 
     private void report(GroupView group) {
         console.line(
-                "removed %s; disable its service, and empty its data directory before you use it again",
-                leaving.address());
+                "removed %s; disable its service, and move its data aside before you use it again", leaving.address());
         for (ListedNode other : nodes.listed()) {
             if (!other.id().equals(leaving.id()) && group.find(other.id()) == null) {
                 console.say(

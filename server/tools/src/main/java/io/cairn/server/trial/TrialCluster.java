@@ -171,7 +171,7 @@ final class TrialCluster {
     private ToolException incomplete() {
         return new ToolException(
                 directory + " is not empty and does not contain a complete cluster",
-                "delete it or choose another --dir");
+                "choose a new or empty directory with --dir");
     }
 
     /** Returns when the cluster is ready. After a failure no node is left running. */
