@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.bench.soak.Resources.Kind;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Origin;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -94,8 +95,21 @@ class ResourcesTest {
         }
         Manifest.Lineage lineage = new Manifest.Lineage("", null, "", takenMillis);
         WalIdentity identity = WalIdentity.of("a".repeat(40));
-        Manifest base =
-                new Manifest(Manifest.VERSION, takenMillis, 0, lineage, identity, 0, -1, 16, false, "1", 0, files);
+        Manifest base = new Manifest(
+                Manifest.VERSION,
+                takenMillis,
+                0,
+                lineage,
+                identity,
+                0,
+                -1,
+                16,
+                false,
+                "1",
+                0,
+                files,
+                Origin.UNKNOWN,
+                takenMillis);
         write(archive.resolve(Archive.manifestName(base)), base.text().getBytes(StandardCharsets.UTF_8));
     }
 

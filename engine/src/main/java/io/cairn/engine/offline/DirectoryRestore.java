@@ -278,6 +278,11 @@ public final class DirectoryRestore implements Closeable {
         }
     }
 
+    /** Records the data set that the restored data belongs to, or null if that is unknown. */
+    public void dataSet(@Nullable String id) throws IOException {
+        staging.dataSet(id);
+    }
+
     /** Completes the data directory under a new replication ID and returns the number of keys. */
     public long finish() throws IOException {
         Files.deleteIfExists(staging.directory().resolve(Divergence.FILE)); // the new history starts with this data

@@ -41,7 +41,11 @@ final class CommandWiring {
         savePoints = new SavePoints(configuration, saves);
         SharedSettings shared = storage.sharedSettings;
         backups = new BackupService(
-                configuration, engine, Version.text(), () -> shared == null ? null : shared.archiveText());
+                configuration,
+                engine,
+                new BackupRole(engine, roles),
+                Version.text(),
+                () -> shared == null ? null : shared.archiveText());
         search = new SearchService(configuration, engine, storage.executor, slots.hasAllKeys);
         rules = new ClientRules(
                 configuration,

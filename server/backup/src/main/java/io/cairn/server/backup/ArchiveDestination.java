@@ -56,9 +56,21 @@ final class ArchiveDestination implements Destination {
 
     /** An archive that has been used is not created again, because an unmounted file system looks empty too. */
     @Override
-    public void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException {
+    public void acquire(
+            @Nullable Progress known, String staged, RunMark.Predecessor predecessor, Cancellation cancellation)
+            throws IOException {
         Ownership own = Objects.requireNonNull(ownership);
         Archive archive = known == null ? Archive.make(storage) : archive();
+        requireOwn(own, archive, known, staged);
+        if (predecessor != RunMark.Predecessor.ENDED && own.isRecorded()) {
+            own.requireEnded(predecessor, cancellation);
+            requireOwn(own, archive, known, staged); // the archive may have changed during a probe
+        }
+        own.take(cancellation);
+    }
+
+    private static void requireOwn(Ownership own, Archive archive, @Nullable Progress known, String staged)
+            throws IOException {
         boolean isRecorded = own.isRecorded();
         if (known == null ? !isRecorded && !histories(archive).isEmpty() : isAhead(archive, known, staged)) {
             throw own.refusal(
@@ -66,7 +78,6 @@ final class ArchiveDestination implements Destination {
                             ? "holds the history of another server"
                             : "is ahead of this server, which is a copy of another one or was reset to an earlier state");
         }
-        own.take(cancellation);
     }
 
     private static boolean isAhead(Archive archive, Progress known, String staged) throws IOException {
@@ -97,6 +108,11 @@ final class ArchiveDestination implements Destination {
         if (ownership != null) {
             ownership.require();
         }
+    }
+
+    @Override
+    public void answerProbe() throws IOException {
+        Objects.requireNonNull(ownership).answerProbe();
     }
 
     @Override

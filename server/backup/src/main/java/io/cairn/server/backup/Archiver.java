@@ -44,6 +44,8 @@ import org.slf4j.LoggerFactory;
  * <pre>
  *   archive/progress     the {@link Progress}
  *   archive/owner        the tokens of its {@link Ownership}
+ *   archive/running      the {@link RunMark}
+ *   archive/heartbeat    the heartbeat that is being sent
  *   archive/part         the part that is being sent; {@code part.new} while it is written
  *   archive/settings     the sequence of the {@link SettingsArchiver}
  *   archive/rest/        hard links to the unarchived rest of a WAL that a full resync has replaced
@@ -58,6 +60,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Unarchived WAL is retained up to a limit, and while the disk has free space. Beyond that, and whenever the WAL
  *       is replaced, a new history starts, which needs a new base backup.
  *   <li>It sends nothing unless it owns the archive. Only {@link #claim} takes an archive from another server.
+ *   <li>A heartbeat states only a time up to which the archived WAL holds all writes, by the node's {@link Coverage}.
  *   <li>After a crash the next process sends either the same part again or the next one.
  * </ul>
  *
@@ -75,7 +78,7 @@ final class Archiver {
     /**
      * The settings, which can change at run time.
      *
-     * @param timeoutMillis the time after which a part is sent although it is not full; 0 for never
+     * @param timeoutMillis the time after which a part is sent although it is not full, and a heartbeat; 0 for never
      * @param maxBytes the amount of unarchived WAL that is retained
      * @param stallMillis the time after which a transfer that is still in progress is reported as a failure
      */
@@ -87,8 +90,12 @@ final class Archiver {
     private final Destination destination;
     private final Path workDir;
     private final SettingsArchiver sharedSettings;
+    private final NodeState node;
+    private final HeartbeatSender heartbeats;
+    private final RunMark runMark;
     private final Supplier<Settings> settings;
     private final PeriodicTask task; // never interrupted, which would close the WAL files that it reads and syncs
+    private final PeriodicTask probes; // on a thread of its own, because a transfer can take long
     private volatile boolean closed;
     private boolean isAbandoned; // its thread may still be blocked, and must not change anything
     private volatile @Nullable Progress progress;
@@ -101,7 +108,7 @@ final class Archiver {
     private long sentNanos;
     private @Nullable Wal pinned;
     private long retryMillis = POLL_MILLIS;
-    private boolean isOwner;
+    private volatile boolean isOwner;
     private boolean isArchiveChecked;
     private volatile boolean isBusy;
     private volatile long busySinceNanos;
@@ -110,7 +117,7 @@ final class Archiver {
     private long flushRequested;
     private long flushDone;
     private long flushFailed;
-    private boolean isClaimRequested;
+    private volatile boolean isClaimRequested;
 
     /**
      * @param currentWal supplies the engine's WAL, which a full resync or a rewind replaces
@@ -120,6 +127,7 @@ final class Archiver {
     Archiver(
             Engine engine,
             Supplier<Wal> currentWal,
+            NodeState node,
             Destination destination,
             Path workDir,
             Supplier<Settings> settings,
@@ -131,6 +139,10 @@ final class Archiver {
         this.destination = destination;
         this.workDir = workDir;
         this.settings = settings;
+        this.node = node;
+        this.heartbeats = new HeartbeatSender(destination, workDir.resolve("heartbeat"), clock);
+        this.runMark = new RunMark(workDir, engine.options().wal().bootId().get());
+        this.probes = engine.context().scheduler().task("archive-owner", Ownership.ANSWER_MILLIS, this::answerProbe);
         this.sharedSettings = new SettingsArchiver(sharedSettings, destination, workDir.resolve("settings"), clock);
         this.task = engine.context().scheduler().task("archiver", () -> retryMillis, () -> {
             attempt();
@@ -148,6 +160,17 @@ final class Archiver {
         progress = known != null && known.place().equals(destination.place()) ? known : null;
         hold(currentWal.get());
         task.start();
+        probes.startDelayed();
+    }
+
+    private void answerProbe() {
+        try {
+            if (isOwner) {
+                destination.answerProbe();
+            }
+        } catch (IOException e) { // the next transfer reports an archive that is unreachable
+            LOG.debug("could not check the archive for a probe", e);
+        }
     }
 
     /** Pins the unarchived WAL. This precedes any transfer, because the destination may block for a long time. */
@@ -280,7 +303,7 @@ final class Archiver {
             throw notArchivedYet();
         }
         long sequence = sequenceAfter(known.sequence(), clock);
-        sharedSettings.send(sequence, cancellation);
+        sharedSettings.send(Moments.ofFileName(known.history()), sequence, cancellation);
         return new Manifest.Lineage(
                 known.history(),
                 known.end(),
@@ -365,6 +388,7 @@ final class Archiver {
 
     /** Preserves the unarchived rest of a WAL that is about to be replaced. */
     void replaced(Wal wal, DialectHistory dialects) {
+        node.coverage().restart();
         Progress known = progress;
         if (known == null || !known.continuesIn(wal) || Files.exists(rest())) {
             return;
@@ -440,6 +464,10 @@ final class Archiver {
         // Read first: the rest of a replaced WAL is preserved before the new WAL appears.
         Keyspace keyspace = engine.keyspace();
         Wal wal = Wal.require(keyspace.wal()); // that of this keyspace, whose dialects describe it
+        Coverage.Point covered = node.coverage().sample();
+        if (wal != currentWal.get()) { // the sample may describe either WAL
+            return false;
+        }
         hold(wal);
         boolean hasData = wal.end() != 0 || engine.context().primary();
         if (isClaim) {
@@ -449,7 +477,8 @@ final class Archiver {
             restart(wal);
         }
         if (!isOwner && (progress != null || hasData)) {
-            destination.acquire(progress, stagedName(), () -> closed);
+            destination.acquire(progress, stagedName(), runMark.predecessor(), () -> closed || isClaimRequested);
+            runMark.create();
             isOwner = true;
         }
         resend();
@@ -470,8 +499,12 @@ final class Archiver {
         isArchiveChecked = true;
         long end = wal.end();
         try {
-            sendNew(wal, keyspace.dialects(), known, isFlush);
-            sharedSettings.sendChange(known.sequence(), isFlush, () -> closed);
+            boolean isHeartbeatDue = isFlush || heartbeats.isDue(settings.get().timeoutMillis());
+            known = sendNew(wal, keyspace.dialects(), known, isFlush || isHeartbeatDue);
+            if (isHeartbeatDue) {
+                heartbeats.send(known, covered, node.origin(wal), () -> closed);
+            }
+            sharedSettings.sendChange(known, isFlush, () -> closed);
             if (isFlush) {
                 destination.requireOwned(); // last, so that a flush never confirms a history that has been superseded
             }
@@ -496,6 +529,7 @@ final class Archiver {
     private void restart(Wal wal) throws IOException {
         isOwner = false; // if the claim fails, it is unknown whether it has taken effect
         destination.claim(() -> closed);
+        runMark.create();
         Files.deleteIfExists(staged());
         LocalFiles.deleteRecursively(rest());
         begin(wal, null);
@@ -504,11 +538,13 @@ final class Archiver {
     }
 
     /** Sends the durable WAL. It syncs only for a timeout or a flush, because extra syncs slow down writers. */
-    private void sendNew(Wal wal, DialectUsage dialects, Progress from, boolean isFlush) throws IOException {
+    private Progress sendNew(Wal wal, DialectUsage dialects, Progress from, boolean sendsAll) throws IOException {
         Progress known = from;
         long timeout = settings.get().timeoutMillis();
-        boolean isTime = isFlush
-                || (timeout > 0 && clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout));
+        boolean hasOutage = node.coverage().archivedUpTo(known.position());
+        boolean isTime = sendsAll
+                || (timeout > 0
+                        && (hasOutage || clock.monotonicNanos() - sentNanos >= TimeUnit.MILLISECONDS.toNanos(timeout)));
         if (isTime && wal.end() > known.position()) {
             wal.sync();
         }
@@ -518,8 +554,9 @@ final class Archiver {
             known = send(wal, dialects.history(), known, partEnd(wal, known.position(), segmentBytes));
         }
         if (isTime && !closed && end > known.position()) {
-            send(wal, dialects.history(), known, end);
+            known = send(wal, dialects.history(), known, end);
         }
+        return known;
     }
 
     /** Sends the part whose transfer failed or was interrupted. */
@@ -562,7 +599,16 @@ final class Archiver {
     private Progress send(Wal wal, DialectHistory dialects, Progress known, long to) throws IOException {
         Path written = workDir.resolve("part.new");
         ValueType newestType = engine.keyspace().types().newestAfter(known.end().offset());
-        LogPart part = LogPart.write(written, wal, known.history(), known.end(), to, newestType, dialects);
+        LogPart part = LogPart.write(
+                written,
+                wal,
+                known.history(),
+                known.end(),
+                to,
+                newestType,
+                dialects,
+                node.origin(wal),
+                node.coverage().outages());
         Files.move(written, staged());
         LocalFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
         return put(part.at(ArchiveFile.local(staged()), part.checksum()), known);
@@ -676,6 +722,7 @@ final class Archiver {
     void end() {
         closed = true;
         task.stop();
+        probes.stop();
     }
 
     /**
@@ -683,7 +730,14 @@ final class Archiver {
      * abandoned.
      */
     boolean awaitEnd(long millis) {
-        boolean hasEnded = task.join(millis);
+        boolean hasEnded = task.join(millis) && probes.join(millis);
+        if (hasEnded && isOwner) {
+            try {
+                runMark.delete();
+            } catch (IOException e) {
+                LOG.warn("could not record the shutdown of the archiver reason=\"{}\"", IoErrors.reason(e));
+            }
+        }
         synchronized (this) {
             isAbandoned = true;
             unpin();

@@ -1,6 +1,7 @@
 package io.cairn.server.backup;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
@@ -9,8 +10,10 @@ import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Pruning;
+import io.cairn.server.backup.restore.RestoredSlots;
 import io.cairn.server.backup.storage.DirectoryStorage;
 import io.cairn.server.backup.storage.IoErrors;
 import io.cairn.server.backup.storage.Locations;
@@ -32,6 +35,7 @@ import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
@@ -52,7 +56,7 @@ import org.slf4j.LoggerFactory;
  * Online backups: the BACKUP command, scheduled base backups and WAL archiving.
  *
  * <p>A base backup runs on its own thread, {@code base-backup}. The thread {@code backup-watch} checks once per second
- * whether one is due, and whether the archive is stalled or lags too far.
+ * whether one is due, and whether the archive is stalled or lags too far. It also samples the {@link Coverage}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -80,6 +84,7 @@ public final class BackupService implements AutoCloseable {
     private final TransferTimeout timeout;
     private final String version;
     private final Path workDir;
+    private final NodeState node;
     private final Supplier<@Nullable String> sharedSettings;
     private final @Nullable Destination destination;
     private final @Nullable Archiver archiver;
@@ -94,6 +99,7 @@ public final class BackupService implements AutoCloseable {
     private volatile long notBeforeMillis; // monotonic: when a failed base backup is retried
     private volatile long retryMillis = POLL_MILLIS;
     private volatile long lastSeconds = -1;
+    private volatile @Nullable BitSet restoredSlots;
 
     /**
      * Creates the service for a server.
@@ -103,7 +109,11 @@ public final class BackupService implements AutoCloseable {
      * @throws IOException if the directives contradict each other
      */
     public BackupService(
-            Configuration configuration, Engine engine, String version, Supplier<@Nullable String> sharedSettings)
+            Configuration configuration,
+            Engine engine,
+            NodeRole role,
+            String version,
+            Supplier<@Nullable String> sharedSettings)
             throws IOException {
         this.configuration = configuration;
         this.engine = engine;
@@ -113,10 +123,11 @@ public final class BackupService implements AutoCloseable {
         this.version = version;
         this.sharedSettings = () -> configuration.isYes(BackupDirectives.BACKUP_SETTINGS) ? sharedSettings.get() : null;
         this.workDir = engine.options().directory().resolve(WORK_DIR);
+        this.node = new NodeState(engine, role);
         this.destination = destination();
         this.archiver = destination == null
                 ? null
-                : new Archiver(engine, this::wal, destination, workDir, this::settings, this.sharedSettings);
+                : new Archiver(engine, this::wal, node, destination, workDir, this::settings, this.sharedSettings);
     }
 
     /** The current WAL. Without one, {@link #check} refuses an archive, and {@link #newCopy} a base backup. */
@@ -170,6 +181,13 @@ public final class BackupService implements AutoCloseable {
 
     /** Starts archiving. Call this after the data is loaded. */
     public void start() throws IOException {
+        node.start();
+        try {
+            restoredSlots = new RestoredSlots(engine.options().directory()).read();
+        } catch (CorruptBackupException e) {
+            LOG.warn("the slots of the restored shard are unknown reason=\"{}\"", e.getMessage());
+            restoredSlots = new BitSet();
+        }
         if (archiver != null) {
             Files.createDirectories(workDir);
             engine.context().onReplacement(this::replaced);
@@ -194,6 +212,7 @@ public final class BackupService implements AutoCloseable {
         if (archiver == null) {
             return;
         }
+        node.coverage().sample();
         archiver.limit();
         String stall = archiver.stall();
         if (stall != null && !wasStalled) {
@@ -255,7 +274,7 @@ public final class BackupService implements AutoCloseable {
         if (!engine.wal().isEnabled()) {
             throw new IOException("a base backup needs the WAL, and this server runs with wal no: use SAVE");
         }
-        return new CheckpointCopy(engine, this::wal, workDir, version, () -> closed);
+        return new CheckpointCopy(engine, this::wal, node, workDir, version, () -> closed);
     }
 
     /** Takes a base backup to a directory or URL, or to the archive if that is null. */
@@ -318,7 +337,7 @@ public final class BackupService implements AutoCloseable {
         return copy.take(target, checkpoint -> {
             long sequence = Archiver.sequenceAfter(target.sequence(), clock);
             new SettingsArchiver(sharedSettings, target, workDir.resolve("standalone-settings"), clock)
-                    .send(sequence, () -> closed);
+                    .send(sequence, sequence, () -> closed);
             return new Manifest.Lineage("", null, "", sequence);
         });
     }
@@ -470,6 +489,10 @@ public final class BackupService implements AutoCloseable {
                 .add("backup_last_status", InfoValues.status(failure == null && !(isArchiveFailing && lacksBase)))
                 .add("backup_last_time_sec", lastSeconds)
                 .add("archive_enabled", archiver == null ? 0 : 1);
+        BitSet slots = restoredSlots;
+        if (slots != null) {
+            fields.add("restored_slots", SlotRanges.text(slots).replace(' ', ','));
+        }
         if (archiver != null) {
             long position = progress == null ? -1 : progress.position();
             fields.add("archive_position", position)

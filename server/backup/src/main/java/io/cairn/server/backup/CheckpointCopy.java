@@ -9,6 +9,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Origin;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.Checksums;
@@ -43,6 +44,7 @@ final class CheckpointCopy {
 
     private final Engine engine;
     private final Supplier<Wal> currentWal;
+    private final NodeState node;
     private final Path workDir;
     private final String version;
     private final Cancellation cancellation;
@@ -54,9 +56,16 @@ final class CheckpointCopy {
      * @param workDir a directory for temporary files
      * @param version the Cairn version
      */
-    CheckpointCopy(Engine engine, Supplier<Wal> currentWal, Path workDir, String version, Cancellation cancellation) {
+    CheckpointCopy(
+            Engine engine,
+            Supplier<Wal> currentWal,
+            NodeState node,
+            Path workDir,
+            String version,
+            Cancellation cancellation) {
         this.engine = engine;
         this.currentWal = currentWal;
+        this.node = node;
         this.workDir = workDir;
         this.version = version;
         this.cancellation = cancellation;
@@ -67,7 +76,12 @@ final class CheckpointCopy {
         // A full resync may replace the store during the backup, and the new store reuses file names.
         Corruption corruption = engine.keyspace().corruption();
         Divergence divergence = engine.keyspace().divergence();
+        Origin origin = node.origin(wal);
+        Coverage.Point covered = node.coverage().sample();
         try (Checkpoint checkpoint = engine.checkpoint()) {
+            if (currentWal.get() != wal) {
+                throw new IOException("a full resync has replaced the data: try again");
+            }
             long now = engine.clock().wallMillis();
             long recordMillis = wal.millisAt(checkpoint.state().offset());
             checkpoint.releaseWal(); // the archiver has its own pin
@@ -87,7 +101,9 @@ final class CheckpointCopy {
                         state.hasSlots(),
                         version,
                         checkpoint.keys(),
-                        copy(files(checkpoint, divergence), destination, corruption));
+                        copy(files(checkpoint, divergence), destination, corruption),
+                        origin,
+                        currentMillis(covered, state.offset(), now));
                 destination.requireStored(base);
                 Path manifest = workDir.resolve("manifest");
                 DurableFiles.write(manifest, base.text());
@@ -104,6 +120,14 @@ final class CheckpointCopy {
                 protection.close();
             }
         }
+    }
+
+    /** The time up to which a checkpoint holds all writes. That of a replica lacks the WAL that is not applied yet. */
+    private long currentMillis(Coverage.Point covered, long offset, long takenMillis) {
+        if (covered.isNow() && !engine.isReplica()) {
+            return takenMillis;
+        }
+        return covered.offset() <= offset ? covered.millis() : 0;
     }
 
     private static void abort(Destination destination, Exception cause) {

@@ -153,10 +153,17 @@ final class CommandDestination implements Destination {
         stored = base.files().stream().map(Manifest.RowFile::sum).collect(Collectors.toUnmodifiableSet());
     }
 
+    /** A command cannot carry a probe, so a snapshot of the file system passes for a restart of the machine. */
     @Override
-    public void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException {
+    public void acquire(
+            @Nullable Progress known, String staged, RunMark.Predecessor predecessor, Cancellation cancellation)
+            throws IOException {
         if (known == null) {
             claim(cancellation);
+        } else if (predecessor == RunMark.Predecessor.COPIED) {
+            throw new Ownership.RefusedException("the archive belongs to the server whose data directory was copied to"
+                    + " this one before it had shut down: give this server its own archive-command or, if it replaces"
+                    + " the other one, run " + Archive.CLAIM_COMMAND);
         }
     }
 

@@ -23,14 +23,19 @@ interface Destination {
      *
      * @param known what this server has archived there, or null
      * @param staged the name of a part that it may have stored in addition, or an empty string
+     * @param predecessor what has become of the process that archived it
      */
-    void acquire(@Nullable Progress known, String staged, Cancellation cancellation) throws IOException;
+    void acquire(@Nullable Progress known, String staged, RunMark.Predecessor predecessor, Cancellation cancellation)
+            throws IOException;
 
     /** Creates the archive if necessary, and makes this process its owner in place of any other server. */
     void claim(Cancellation cancellation) throws IOException;
 
     /** Fails if this process is known to be no longer the owner. */
     default void requireOwned() throws IOException {}
+
+    /** Answers another process that asks whether the owner is still running. It is called periodically. */
+    default void answerProbe() throws IOException {}
 
     /** Stores a file durably under its name in the archive. */
     void put(Path file, String name, Cancellation cancellation) throws IOException;

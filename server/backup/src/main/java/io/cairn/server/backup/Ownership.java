@@ -16,12 +16,15 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The right of one server to write to an archive.
  *
  * <pre>
  *   OWNER, in the archive                   'cairn owner 1' LF 'token ' TOKEN LF 'server ' DESCRIPTION LF
+ *   PROBE, in the archive                   'cairn probe 1' LF
  *   archive/owner, in the data directory    'cairn owner 1' LF ('token ' TOKEN LF)+
  * </pre>
  *
@@ -31,15 +34,27 @@ import org.jspecify.annotations.Nullable;
  *   <li>The owner is the process whose random token is in {@code OWNER}. It checks that before it stores a file.
  *   <li>Each process replaces the token, so two copies of one data directory cannot both remain the owner.
  *   <li>The data directory records the old and the new token first, so a crash in between leaves it the owner.
+ *   <li>A copy of a running owner's directory has its token, and is told apart by the {@link RunMark}. Where that cannot
+ *       tell, the new process stores {@code PROBE} and waits. A running owner deletes that file.
  * </ul>
  *
  * <p><i>Thread-safe.</i>
  */
 final class Ownership {
+    private static final Logger LOG = LoggerFactory.getLogger(Ownership.class);
     private static final String FILE = "OWNER";
     private static final String KIND = "cairn owner";
     private static final int VERSION = 1;
     private static final String HEADER = KIND + " " + VERSION + "\n";
+    private static final String PROBE = "PROBE";
+
+    /** How often the owner looks for a probe. */
+    static final long ANSWER_MILLIS = 5_000;
+
+    /** How long a probe stays unanswered before the owner is taken for stopped. */
+    static final long PROBE_MILLIS = 6 * ANSWER_MILLIS;
+
+    private static final long POLL_MILLIS = 250;
 
     /** The archive is not this server's. Only an operator can change that, so a retry does not help. */
     static final class RefusedException extends IOException {
@@ -77,6 +92,48 @@ final class Ownership {
             throw belongsTo(owner);
         }
         return owner != null;
+    }
+
+    /** Fails if the process whose token this data directory has may still be running elsewhere. */
+    void requireEnded(RunMark.Predecessor predecessor, Cancellation cancellation) throws IOException {
+        if (predecessor == RunMark.Predecessor.COPIED) {
+            throw refusal("belongs to the server whose data directory was copied to this one before it had shut down");
+        }
+        if (predecessor == RunMark.Predecessor.UNKNOWN && isProbeAnswered(cancellation)) {
+            DurableFiles.write(tokens, HEADER); // the refusal outlasts that server
+            throw refusal("belongs to a running server, of whose data directory this one is a copy");
+        }
+    }
+
+    private boolean isProbeAnswered(Cancellation cancellation) throws IOException {
+        LOG.info(
+                "the last shutdown was not clean; checking that no other server writes to the archive seconds={}",
+                PROBE_MILLIS / 1000);
+        storage.put("cairn probe 1\n", PROBE);
+        long started = clock.monotonicMillis();
+        while (new ArchiveFile(storage, PROBE).exists()) {
+            if (clock.monotonicMillis() - started >= PROBE_MILLIS) {
+                storage.delete(PROBE);
+                return false;
+            }
+            cancellation.check();
+            try {
+                Thread.sleep(POLL_MILLIS);
+            } catch (InterruptedException e) {
+                throw new IOException("interrupted while waiting for the owner of the archive", e);
+            }
+        }
+        return true;
+    }
+
+    /** Shows a process that has started on a copy of the data directory that this one is running, if it is the owner. */
+    void answerProbe() throws IOException {
+        if (new ArchiveFile(storage, PROBE).exists()) {
+            Owner owner = owner();
+            if (owner != null && owner.token().equals(token)) {
+                storage.delete(PROBE);
+            }
+        }
     }
 
     /** Makes this process the owner, replacing any previous owner. */

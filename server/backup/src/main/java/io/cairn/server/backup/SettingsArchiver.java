@@ -2,6 +2,7 @@ package io.cairn.server.backup;
 
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.ArchivedSettings;
+import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.DurableFiles;
 import io.cairn.server.config.PrivateFile;
@@ -44,14 +45,17 @@ final class SettingsArchiver {
     }
 
     /** Like {@link #send}, if the settings have changed. Unless it is urgent, a change may wait for a later call. */
-    synchronized void sendChange(long minSequence, boolean isUrgent, Cancellation cancellation) throws IOException {
+    synchronized void sendChange(Progress known, boolean isUrgent, Cancellation cancellation) throws IOException {
         if (!text().equals(sent) && (isUrgent || clock.monotonicMillis() >= notBeforeMillis)) {
-            send(minSequence, cancellation);
+            send(Moments.ofFileName(known.history()), known.sequence(), cancellation);
         }
     }
 
-    /** Stores the current settings under a sequence of at least {@code minSequence}, and deletes older ones if it can. */
-    synchronized void send(long minSequence, Cancellation cancellation) throws IOException {
+    /**
+     * Stores the current settings under a sequence of at least {@code minSequence}. If it can, it deletes the older ones
+     * from {@code historySequence} on; those of earlier histories may belong to another data set.
+     */
+    synchronized void send(long historySequence, long minSequence, Cancellation cancellation) throws IOException {
         String text = text();
         if (!text.equals(ArchivedSettings.NONE) || Files.exists(sequenceFile)) {
             ArchivedSettings stored = destination instanceof ArchiveDestination readable
@@ -65,7 +69,7 @@ final class SettingsArchiver {
             destination.put(staged, ArchivedSettings.name(sequence, text), cancellation);
             Files.delete(staged);
             if (stored != null) {
-                stored.prune();
+                stored.pruneFrom(historySequence);
             }
             notBeforeMillis = clock.monotonicMillis() + MIN_INTERVAL_MILLIS;
         }

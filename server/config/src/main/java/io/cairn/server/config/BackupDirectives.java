@@ -26,7 +26,8 @@ public final class BackupDirectives {
                     "Seconds after which archive-command, or an upload to object storage, is aborted and retried, plus one second per MiB of the file; 0 for never.");
     public static final Directive ARCHIVE_TIMEOUT = SECTION.directive(Kind.INTEGER, "archive-timeout", "60")
             .range(0, 1L << 30)
-            .doc("Seconds after which the WAL is archived even if its segment is not full; 0 for never.");
+            .doc(
+                    "Seconds after which the WAL is archived even if its segment is not full, with a heartbeat that covers idle time; 0 for never.");
     public static final Directive ARCHIVE_SHUTDOWN_TIMEOUT = SECTION.directive(
                     Kind.INTEGER, "archive-shutdown-timeout", "10")
             .range(0, 1L << 30)
@@ -41,7 +42,7 @@ public final class BackupDirectives {
     public static final Directive BACKUP_KEEP = SECTION.directive(Kind.INTEGER, "backup-keep", "7")
             .range(0, Integer.MAX_VALUE)
             .doc(
-                    "Minimum number of base backups to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
+                    "Minimum number of base backups of each data set to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
     public static final Directive BACKUP_SETTINGS = SECTION.directive(Kind.YES_NO, "backup-settings", "yes")
             .doc(
                     "Whether backups include the users and directives that a group shares with group-share-settings. They then contain password hashes.");

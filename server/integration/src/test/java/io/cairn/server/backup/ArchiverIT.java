@@ -10,6 +10,7 @@ import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.Manifest;
+import io.cairn.server.backup.archive.Origin;
 import io.cairn.server.backup.archive.Pruning;
 import io.cairn.server.backup.storage.Checksums;
 import io.cairn.server.backup.storage.Locations;
@@ -26,8 +27,10 @@ import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,6 +38,28 @@ import org.junit.jupiter.api.io.TempDir;
 final class ArchiverIT {
     @TempDir
     private Path data;
+
+    private static final class LonePrimary implements NodeRole {
+        @Override
+        public long dataAgeMillis() {
+            return 0;
+        }
+
+        @Override
+        public boolean dependsOnStream() {
+            return false;
+        }
+
+        @Override
+        public boolean followsRedis() {
+            return false;
+        }
+
+        @Override
+        public @Nullable BitSet shardSlots() {
+            return null;
+        }
+    }
 
     @Test
     void reportsATransferThatHangsBeforeItTimesOut() throws IOException {
@@ -48,9 +73,12 @@ final class ArchiverIT {
             AtomicLong stallMillis = new AtomicLong(3_600_000);
             Destination destination = new CommandDestination(
                     "touch began; until test -e go; do sleep 0.05; done", data, scratch, TransferTimeout.NONE);
+            NodeState node = new NodeState(engine, new LonePrimary());
+            node.start();
             Archiver archiver = new Archiver(
                     engine,
                     () -> Wal.require(engine.wal()),
+                    node,
                     destination,
                     scratch,
                     () -> new Archiver.Settings(0, Long.MAX_VALUE, stallMillis.get()),
@@ -102,8 +130,8 @@ final class ArchiverIT {
             assertTrue(destination.has(rows));
 
             Manifest.Lineage lineage = new Manifest.Lineage("", null, "", 7);
-            Manifest base =
-                    new Manifest(2, 7, 0, lineage, WalIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows));
+            Manifest base = new Manifest(
+                    2, 7, 0, lineage, WalIdentity.of("id"), 0, 0, 16, false, "1", 0, List.of(rows), Origin.UNKNOWN, 7);
             destination.requireStored(base);
             storage.delete(Archive.rowsName(rows.sum())); // by a prune that had not seen the announcement yet
             assertFalse(destination.has(rows));

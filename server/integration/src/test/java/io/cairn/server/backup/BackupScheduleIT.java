@@ -49,7 +49,8 @@ final class BackupScheduleIT {
 
     private static boolean isInCheck() {
         return StackWalker.getInstance()
-                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(BackupService.class.getName())));
+                .walk(frames -> frames.anyMatch(frame -> frame.getClassName().equals(BackupService.class.getName())
+                        && frame.getMethodName().equals("isDue")));
     }
 
     @Test

@@ -24,16 +24,18 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   CAIRN-BACKUP                          'cairn backup 1' LF
  *   OWNER                                 the server that writes to it; readers ignore it
+ *   PROBE                                 asks that server whether it is still running; readers ignore it
  *   bases/TIME-CHECKSUM                   the {@link Manifest} of a base backup
  *   rows/SHA-256                          a data file of one or more base backups
  *   log/HISTORY/OFFSET-CHECKSUM.log.lz4   a {@link LogPart}
+ *   heartbeats/HISTORY                    the latest {@link Heartbeat} of a history
  *   settings/SEQUENCE-CHECKSUM            the {@link ArchivedSettings}
  *   pending/SEQUENCE                      announces a base backup whose writer cannot take the lock:
  *                                         archive-command, or a server that writes to a bucket
  *   LOCK                                  locked while a base backup is written or the archive is pruned
  * </pre>
  *
- * <p>A name identifies the contents of its file, so a destination that overwrites files loses nothing. Names of format
+ * <p>The name of a base backup, a data file or a part identifies its contents, so a destination that overwrites files loses nothing. Names of format
  * version 1 lack the checksum. Files with any other name, such as the temporary files of rsync, are neither read nor
  * deleted.
  *
@@ -44,6 +46,7 @@ public final class Archive {
     static final String ROWS = "rows";
     static final String LOG = "log";
     static final String PENDING = "pending";
+    private static final String HEARTBEATS = "heartbeats";
 
     /** The command that makes a server the owner of an archive, which errors name as their remedy. */
     public static final String CLAIM_COMMAND = "cairn backup claim";
@@ -155,6 +158,10 @@ public final class Archive {
         return PENDING + "/" + sequence;
     }
 
+    public static String heartbeatName(String history) {
+        return HEARTBEATS + "/" + history;
+    }
+
     public static String manifestName(Manifest base) {
         return BASES + "/" + base.name();
     }
@@ -188,6 +195,10 @@ public final class Archive {
 
     public List<ArchiveFile> pending() throws IOException {
         return list(PENDING, PENDING_NAME.asMatchPredicate());
+    }
+
+    List<ArchiveFile> heartbeats() throws IOException {
+        return list(HEARTBEATS, HISTORY_NAME.asMatchPredicate());
     }
 
     public List<String> histories() throws IOException {

@@ -4,13 +4,14 @@ import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Checksums;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users and directives that a group shares, in an archive. Only the newest file counts, whatever the recovery target,
+ * The users and directives that a group shares, in an archive. Only the newest file of a data set counts, whatever the recovery target,
  * so that a restore brings back no revoked login.
  *
  * <p>A file is named after its {@linkplain Manifest.Lineage#sequence sequence}, in 18 digits, and its SHA-256. It holds the
@@ -45,9 +46,23 @@ public record ArchivedSettings(Archive archive) {
         return files().stream().mapToLong(ArchivedSettings::sequence).max().orElse(0);
     }
 
-    /** The settings for a restore from a base backup, or null if there are none. */
-    public @Nullable String newest(Manifest base) throws IOException {
-        List<ArchiveFile> files = files();
+    /** The files of a data set: those whose sequence is in one of its histories. */
+    private List<ArchiveFile> files(Catalog catalog, DataSet set) throws IOException {
+        return files().stream()
+                .filter(file -> set.timelines().contains(writerOf(file, catalog.timelines())))
+                .toList();
+    }
+
+    private static Timeline writerOf(ArchiveFile file, List<Timeline> timelines) {
+        return timelines.stream()
+                .filter(timeline -> timeline.sequence() <= sequence(file))
+                .max(Comparator.comparingLong(Timeline::sequence))
+                .orElse(timelines.get(0));
+    }
+
+    /** The settings for a restore from a base backup of a data set, or null if there are none. */
+    public @Nullable String newest(Catalog catalog, DataSet set, Manifest base) throws IOException {
+        List<ArchiveFile> files = files(catalog, set);
         if (files.isEmpty()
                 || sequence(files.get(files.size() - 1)) < base.lineage().sequence()) {
             return null;
@@ -56,10 +71,10 @@ public record ArchivedSettings(Archive archive) {
             String text = read(files.get(files.size() - 1));
             return text.equals(NONE) ? null : text;
         } catch (NoSuchFileException e) {
-            if (files().equals(files)) {
+            if (files(catalog, set).equals(files)) {
                 throw e;
             }
-            return newest(base); // the server has just replaced it
+            return newest(catalog, set, base); // the server has just replaced it
         }
     }
 
@@ -71,11 +86,19 @@ public record ArchivedSettings(Archive archive) {
         return text;
     }
 
-    /** Deletes all files but the newest, and returns the space freed. */
-    public long prune() throws IOException {
-        List<ArchiveFile> files = files();
+    /** Deletes all but the newest of the files from a sequence on, which one server has written. */
+    public void pruneFrom(long sequence) throws IOException {
+        delete(files().stream().filter(file -> sequence(file) >= sequence).toList(), 1);
+    }
+
+    /** Deletes all but the newest {@code keep} files of a data set, and returns the space freed. */
+    long prune(Catalog catalog, DataSet set, int keep) throws IOException {
+        return delete(files(catalog, set), keep);
+    }
+
+    private static long delete(List<ArchiveFile> files, int keep) throws IOException {
         long bytes = 0;
-        for (int i = 0; i < files.size() - 1; i++) {
+        for (int i = 0; i < files.size() - keep; i++) {
             bytes += files.get(i).delete();
         }
         return bytes;

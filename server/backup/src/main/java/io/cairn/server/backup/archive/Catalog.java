@@ -42,6 +42,9 @@ public final class Catalog {
     private final Archive archive;
     private final List<Timeline> timelines = new ArrayList<>();
     private final Map<ArchiveFile, CorruptBackupException> unreadable = new LinkedHashMap<>();
+    private final Map<String, Heartbeat> heartbeats = new HashMap<>();
+    private final List<String> damagedHeartbeats = new ArrayList<>();
+    private List<DataSet> dataSets = List.of();
 
     private Catalog(Archive archive) {
         this.archive = archive;
@@ -55,6 +58,7 @@ public final class Catalog {
     }
 
     private void load() throws IOException {
+        readHeartbeats(); // before the WAL that they describe
         // A manifest is written after its WAL and deleted before it, so it is read first and checked again last.
         List<Manifest> listed = readAll(archive::manifests, archive::base);
         Map<String, List<LogPart>> parts = new HashMap<>();
@@ -77,6 +81,25 @@ public final class Catalog {
                     parts.getOrDefault(history, List.of()));
         }
         sort();
+        dataSets = DataSet.of(timelines);
+    }
+
+    private void readHeartbeats() throws IOException {
+        for (ArchiveFile file : archive.heartbeats()) {
+            try {
+                Heartbeat heartbeat = Heartbeat.read(file);
+                heartbeats.put(heartbeat.history(), heartbeat);
+            } catch (NoSuchFileException e) {
+                // It has been pruned.
+            } catch (CorruptBackupException e) { // archive-command may be replacing it in place
+                damagedHeartbeats.add(e.getMessage() + "; the archive may reach a later time than it shows");
+            }
+        }
+    }
+
+    private @Nullable Heartbeat heartbeatAt(String history, ChainLink end) {
+        Heartbeat heartbeat = heartbeats.get(history);
+        return heartbeat != null && heartbeat.end().equals(end) ? heartbeat : null;
     }
 
     private interface Listing {
@@ -132,14 +155,18 @@ public final class Catalog {
                     .filter(base -> base.offset() >= chain.get(0).from() && links.contains(anchor(base, parts)))
                     .toList();
             detached.removeAll(own);
-            timelines.add(new Timeline(history, own, chain));
+            timelines.add(new Timeline(history, own, chain, heartbeatAt(history, last.end())));
         }
         Map<Object, List<Manifest>> sameState = new LinkedHashMap<>();
         for (Manifest base : detached) {
             Object key = history.isEmpty() ? base : List.of(base.offset(), anchor(base, parts));
             sameState.computeIfAbsent(key, unused -> new ArrayList<>()).add(base);
         }
-        sameState.values().forEach(group -> timelines.add(new Timeline(history, group, List.of())));
+        for (List<Manifest> group : sameState.values()) {
+            ChainLink anchor = anchor(group.get(0), parts);
+            boolean isAtAnchor = anchor.offset() == group.get(0).offset();
+            timelines.add(new Timeline(history, group, List.of(), isAtAnchor ? heartbeatAt(history, anchor) : null));
+        }
     }
 
     /**
@@ -180,6 +207,43 @@ public final class Catalog {
     /** The timelines, oldest first. */
     public List<Timeline> timelines() {
         return Collections.unmodifiableList(timelines);
+    }
+
+    /** The data sets, ordered by their latest timeline. */
+    public List<DataSet> dataSets() {
+        return dataSets;
+    }
+
+    public DataSet dataSetOf(Timeline timeline) {
+        return dataSets.stream()
+                .filter(set -> set.timelines().contains(timeline))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Whether a data set never had any data and has been replaced, so that nobody can want to restore it. */
+    public boolean isObsolete(DataSet set) {
+        return set.isBlank()
+                && dataSets.subList(dataSets.indexOf(set) + 1, dataSets.size()).stream()
+                        .anyMatch(later -> !later.restorable().isEmpty());
+    }
+
+    /** Describes the data sets between which a user has to choose, or returns null if there is no choice. */
+    public @Nullable String ambiguity() {
+        List<String> choices = new ArrayList<>();
+        for (DataSet set : dataSets) {
+            List<Timeline> restorable = set.restorable();
+            if (!restorable.isEmpty() && !isObsolete(set)) {
+                Timeline latest = restorable.get(restorable.size() - 1);
+                choices.add("--timeline " + number(latest) + " (data set " + set.id() + ", to " + latest.end() + ")");
+            }
+        }
+        return choices.size() < 2
+                ? null
+                : "the archive holds " + choices.size()
+                        + " unrelated data sets, as after a start on an empty directory:"
+                        + " restore with " + String.join(" or ", choices)
+                        + "; cairn backup prune --discard deletes one that is not needed";
     }
 
     /** The number by which a user selects a timeline, counted from 1. */
@@ -316,7 +380,11 @@ public final class Catalog {
 
     /** What a user should know before relying on the latest timeline. */
     public List<String> warnings() {
-        List<String> warnings = new ArrayList<>();
+        List<String> warnings = new ArrayList<>(damagedHeartbeats);
+        String ambiguity = ambiguity();
+        if (ambiguity != null) {
+            warnings.add(ambiguity);
+        }
         if (timelines.isEmpty()) {
             return warnings;
         }

@@ -91,6 +91,11 @@ public final class Lines {
         }
     }
 
+    /** The error for a line whose value cannot be parsed. */
+    CorruptBackupException invalid(String name) {
+        return new CorruptBackupException(file, "is damaged: its line \"" + name + "\" is invalid");
+    }
+
     /** The replication ids under {@code id} and {@code former}. */
     WalIdentity identity() throws IOException {
         List<WalIdentity.Former> formers = new ArrayList<>();

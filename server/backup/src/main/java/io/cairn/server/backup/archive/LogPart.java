@@ -24,6 +24,7 @@ import java.security.DigestInputStream;
 import java.security.DigestOutputStream;
 import java.security.MessageDigest;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
@@ -48,7 +49,8 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next
  * part's head. Version 1 has neither. A part that may use a module type has version 3, and names the newest such type in
  * the line {@code type}. An earlier release would otherwise skip a RESTORE of that type. A part with a
- * {@link DialectHistory} has version 4, and has it in the line {@code dialects}.
+ * {@link DialectHistory} has version 4, and has it in the line {@code dialects}. The lines of the {@link Origin} and
+ * of each {@link Outage} are optional in every version.
  *
  * <p><i>Immutable.</i>
  *
@@ -61,6 +63,8 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  * @param lastMillis the latest timestamp of its records
  * @param identity the replication ids
  * @param dialects the dialects of its JSON commands
+ * @param origin the node's data set and slots
+ * @param outages the periods in which its records may have arrived late
  */
 public record LogPart(
         ArchiveFile file,
@@ -71,7 +75,9 @@ public record LogPart(
         long firstMillis,
         long lastMillis,
         WalIdentity identity,
-        DialectHistory dialects) {
+        DialectHistory dialects,
+        Origin origin,
+        List<Outage> outages) {
     static final Pattern NAME = Pattern.compile("(00[0-9]{18})(?:-([0-9a-f]{16}))?[.]log[.]lz4");
 
     private static final String KIND = "cairn log";
@@ -124,7 +130,15 @@ public record LogPart(
 
     /** Writes a range of a WAL to a file, durably. */
     public static LogPart write(
-            Path file, Wal wal, String history, ChainLink start, long to, ValueType newestType, DialectHistory dialects)
+            Path file,
+            Wal wal,
+            String history,
+            ChainLink start,
+            long to,
+            ValueType newestType,
+            DialectHistory dialects,
+            Origin origin,
+            List<Outage> outages)
             throws IOException {
         long from = start.offset();
         RecordTimes times = RecordTimes.of(wal, from, to);
@@ -137,7 +151,9 @@ public record LogPart(
                 times.first(),
                 times.last(),
                 wal.identity(),
-                dialects.within(from, to));
+                dialects.within(from, to),
+                origin,
+                List.copyOf(outages));
         MessageDigest digest = Checksums.digest();
         CRC32C crc = new CRC32C();
         try (FileOutputStream disk = new FileOutputStream(file.toFile());
@@ -179,7 +195,9 @@ public record LogPart(
                 firstMillis,
                 lastMillis,
                 identity,
-                dialects);
+                dialects,
+                origin,
+                outages);
     }
 
     private static String checksum(MessageDigest digest) {
@@ -219,6 +237,8 @@ public record LogPart(
                 + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis
                 + "\nlast " + lastMillis + "\n");
         Lines.write(text, identity);
+        text.append(origin.text());
+        outages.forEach(outage -> text.append(outage.text()));
         return text + "times " + timesBytes + "\npacked " + packedBytes + "\n\n";
     }
 
@@ -252,7 +272,9 @@ public record LogPart(
                 lines.number("first"),
                 lines.number("last"),
                 lines.identity(),
-                dialects(file, lines));
+                dialects(file, lines),
+                Origin.read(lines),
+                Outage.read(lines));
     }
 
     private static DialectHistory dialects(ArchiveFile file, Lines lines) throws IOException {

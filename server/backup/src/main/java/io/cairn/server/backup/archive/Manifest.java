@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *   line     = name ' ' value LF
  * </pre>
  *
- * <p>Version 1 has no lines {@code sequence} and {@code anchor}.
+ * <p>Version 1 has no lines {@code sequence} and {@code anchor}. The {@link Origin} and the line {@code current} are
+ * optional. The checksum in the name leaves them out, because releases before 2.0 compute it from the lines that they know.
  *
  * <p><i>Immutable.</i>
  *
@@ -34,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  * @param version the Cairn version that took it
  * @param keys the number of keys, including expired ones that were not deleted yet
  * @param files its data files, and the {@link Divergence#FILE} of a replica that has diverged
+ * @param origin the node's data set and slots
+ * @param currentMillis the latest time up to which it is known to hold all writes of the node's primary; 0 if none
  */
 public record Manifest(
         int format,
@@ -47,7 +50,9 @@ public record Manifest(
         boolean slots,
         String version,
         long keys,
-        List<RowFile> files) {
+        List<RowFile> files,
+        Origin origin,
+        long currentMillis) {
     public static final int VERSION = 2;
     private static final String KIND = "cairn base";
     private static final String SUM = "sum ";
@@ -109,7 +114,7 @@ public record Manifest(
     }
 
     public String text() {
-        String body = body();
+        String body = body() + origin.text() + (currentMillis == takenMillis ? "" : "current " + currentMillis + "\n");
         return body + SUM + Checksums.of(body) + "\n";
     }
 
@@ -180,6 +185,8 @@ public record Manifest(
                 lines.one("slots").equals("yes"),
                 lines.one("version"),
                 lines.number("keys"),
-                files);
+                files,
+                Origin.read(lines),
+                lines.all("current").isEmpty() ? takenMillis : lines.number("current"));
     }
 }

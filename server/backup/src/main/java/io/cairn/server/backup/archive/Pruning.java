@@ -5,11 +5,10 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.HashSet;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Deletes the oldest base backups, and the data files and WAL that only they need.
+ * Deletes the base backups that their {@link Retention} does not keep, and the data files and WAL that only they need.
  *
  * <p>Manifests are deleted first. An interrupted run therefore leaves only unreferenced files, which the next run
  * deletes.
@@ -19,49 +18,49 @@ import java.util.Set;
  * @param bases the number of base backups deleted
  * @param bytes the space freed
  * @param pending the announcements of base backups in progress; no data files are deleted while there is one
+ * @param dataSets the number of data sets that remain
  */
-public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
+public record Pruning(int bases, long bytes, List<ArchiveFile> pending, int dataSets) {
+    /** Prunes an archive without discarding a data set. */
+    public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
+        return run(archive, keep, beforeMillis, List.of());
+    }
+
     /**
      * Prunes an archive.
      *
-     * @param keep the minimum number of base backups to keep, at least one
+     * @param keep the minimum number of base backups to keep of each data set, at least one
      * @param beforeMillis only base backups taken up to this time are deleted
-     * @throws IOException if the archive is locked, damaged or shared by two servers, or its latest base backup is incomplete; nothing is
+     * @param discardedIds the data sets to delete entirely
+     * @throws IOException if the archive is locked, damaged or shared by two servers, or a latest base backup is incomplete; nothing is
      *     deleted then
      */
-    public static Pruning run(Archive archive, int keep, long beforeMillis) throws IOException {
+    public static Pruning run(Archive archive, int keep, long beforeMillis, List<String> discardedIds)
+            throws IOException {
         Closeable lock = archive.lock();
         try {
             List<ArchiveFile> announced =
                     archive.pending(); // before the manifests, so that no base backup is in neither list
             Catalog catalog = Catalog.read(archive);
             catalog.requireReadable();
-            IOException conflict = catalog.conflict();
-            if (conflict != null) {
-                throw conflict;
-            }
+            Retention retention = new Retention(catalog, keep, beforeMillis, discardedIds);
             List<Manifest> all = catalog.bases();
-            if (!all.isEmpty()) {
-                archive.requireComplete(all.get(all.size() - 1));
-            }
-            int expired = 0;
-            for (int i = 0; i < all.size(); i++) { // a base backup is at least as old as any later one
-                expired = all.get(i).takenMillis() <= beforeMillis ? i + 1 : expired;
-            }
-            int deleted = Math.max(0, Math.min(expired, all.size() - Math.max(1, keep)));
+            List<Manifest> kept = all.stream().filter(retention::keeps).toList();
             long bytes = 0;
-            for (Manifest base : all.subList(0, deleted)) {
-                bytes += archive.manifest(base.name()).delete();
+            for (DataSet set : catalog.dataSets()) { // first, because only the timelines show whose settings they are
+                bytes += new ArchivedSettings(archive).prune(catalog, set, retention.keeps(set) ? 1 : 0);
             }
-            List<Manifest> kept = all.subList(deleted, all.size());
-            bytes += deleteRows(archive, kept, announced)
-                    + deleteWal(catalog, kept)
-                    + new ArchivedSettings(archive).prune();
+            for (Manifest base : all) {
+                bytes += retention.keeps(base)
+                        ? 0
+                        : archive.manifest(base.name()).delete();
+            }
             List<ArchiveFile> pending = inProgress(announced, all);
+            bytes += deleteRows(archive, kept, announced, !pending.isEmpty()) + deleteWal(catalog, retention);
             for (ArchiveFile file : announced) {
                 bytes += pending.contains(file) ? 0 : file.delete();
             }
-            return new Pruning(deleted, bytes, pending);
+            return new Pruning(all.size() - kept.size(), bytes, pending, retention.dataSets());
         } finally {
             if (lock != null) {
                 lock.close();
@@ -87,11 +86,17 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
      */
     public static long deleteRows(Archive archive, List<Manifest> kept, List<ArchiveFile> announced)
             throws IOException {
+        return deleteRows(archive, kept, announced, !inProgress(announced, kept).isEmpty());
+    }
+
+    private static long deleteRows(
+            Archive archive, List<Manifest> kept, List<ArchiveFile> announced, boolean isBaseInProgress)
+            throws IOException {
         long bytes = 0;
         for (ArchiveFile file : archive.unfinishedRowFiles()) {
             bytes += file.delete();
         }
-        if (!inProgress(announced, kept).isEmpty()) {
+        if (isBaseInProgress) {
             return bytes;
         }
         Set<String> needed = new HashSet<>();
@@ -120,21 +125,11 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
                         .containsAll(archive.manifests());
     }
 
-    /**
-     * Keeps the WAL after each remaining base backup, and all WAL of later timelines whose base backup may be still to
-     * come.
-     */
-    private static long deleteWal(Catalog catalog, List<Manifest> kept) throws IOException {
+    /** Deletes the parts that are not retained, and what else is left of the histories that have ended. */
+    private static long deleteWal(Catalog catalog, Retention retention) throws IOException {
         Set<ArchiveFile> needed = new HashSet<>();
-        boolean isAfterKept = kept.isEmpty();
         for (Timeline timeline : catalog.timelines()) {
-            OptionalLong oldest = timeline.bases().stream()
-                    .filter(kept::contains)
-                    .mapToLong(Manifest::offset)
-                    .min();
-            isAfterKept |= oldest.isPresent();
-            long from = oldest.orElse(isAfterKept ? -1 : Long.MAX_VALUE);
-            timeline.parts().stream().filter(part -> part.to() > from).forEach(part -> needed.add(part.file()));
+            retention.parts(timeline).forEach(part -> needed.add(part.file()));
         }
         long bytes = 0;
         for (Timeline timeline : catalog.timelines()) {
@@ -142,20 +137,15 @@ public record Pruning(int bases, long bytes, List<ArchiveFile> pending) {
                 bytes += needed.add(part.file()) ? part.file().delete() : 0; // timelines share parts
             }
         }
-        for (String history : catalog.archive().histories()) {
-            // The server may be about to write to the directory of a current history.
-            if (!kept.isEmpty() && Moments.ofFileName(history) < firstSequence(catalog, kept)) {
-                catalog.archive().storage().deleteIfEmpty(Archive.LOG + "/" + history);
+        Archive archive = catalog.archive();
+        for (ArchiveFile heartbeat : archive.heartbeats()) {
+            bytes += retention.keepsHistory(heartbeat.name()) ? 0 : heartbeat.delete();
+        }
+        for (String history : archive.histories()) {
+            if (!retention.keepsHistory(history)) {
+                archive.storage().deleteIfEmpty(Archive.LOG + "/" + history);
             }
         }
         return bytes;
-    }
-
-    private static long firstSequence(Catalog catalog, List<Manifest> kept) {
-        return catalog.timelines().stream()
-                .filter(timeline -> timeline.bases().stream().anyMatch(kept::contains))
-                .mapToLong(Timeline::sequence)
-                .min()
-                .orElseThrow();
     }
 }

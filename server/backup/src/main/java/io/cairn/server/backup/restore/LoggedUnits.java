@@ -26,7 +26,7 @@ public record LoggedUnits(
     /** Reads up to {@code count} units on either side of a target, including those that a base backup covers. */
     public static LoggedUnits around(Archive archive, Target target, int count, Clock clock) throws IOException {
         Catalog catalog = Catalog.read(archive);
-        RestorePlan plan = RestorePlanner.plan(catalog, target, clock.wallMillis());
+        RestorePlan plan = RestorePlanner.preview(catalog, target, clock.wallMillis());
         List<LogPart> parts = plan.timeline().parts();
         List<LoggedUnit> before = new ArrayList<>();
         for (int i = parts.size() - 1; i >= 0 && before.size() < count; i--) {

@@ -6,6 +6,7 @@ import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.archive.Outage;
 import io.cairn.server.backup.archive.Timeline;
 import io.cairn.server.backup.storage.ArchiveFile;
 import java.io.IOException;
@@ -19,9 +20,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Resolves a {@link Target} to a {@link RestorePlan} before anything is written.
  *
- * <p>It refuses a target if the archive shows that writes before it cannot be restored, or that it is ambiguous. What
- * the archive cannot show, above all whether the server has WAL that is not archived yet, is reported in the plan's
- * notes.
+ * <p>It refuses a target if the archive shows that writes before it cannot be restored, if it is ambiguous, or if it
+ * is a time up to which the archive is not known to hold all writes. It never chooses between two data sets.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -31,24 +31,35 @@ final class RestorePlanner {
 
     private final Catalog catalog;
     private final Target target;
+    private final boolean isPreview;
     private final List<String> notes = new ArrayList<>();
 
-    private RestorePlanner(Catalog catalog, Target target) {
+    private RestorePlanner(Catalog catalog, Target target, boolean isPreview) {
+        this.isPreview = isPreview;
         this.catalog = catalog;
         this.target = target;
     }
 
     static RestorePlan plan(Catalog catalog, Target target, long nowMillis) throws IOException {
+        return new RestorePlanner(catalog, target, false).plan(nowMillis);
+    }
+
+    /** Like {@link #plan}, but a time that the archive does not cover is only reported in the notes. */
+    static RestorePlan preview(Catalog catalog, Target target, long nowMillis) throws IOException {
+        return new RestorePlanner(catalog, target, true).plan(nowMillis);
+    }
+
+    private RestorePlan plan(long nowMillis) throws IOException {
         if (target.untilMillis() > nowMillis) {
             throw new IOException(Moments.text(target.untilMillis()) + " is in the future: it is "
                     + Moments.text(nowMillis) + " now");
         }
-        RestorePlan plan = new RestorePlanner(catalog, target).plan();
+        RestorePlan plan = resolve();
         catalog.archive().requireFiles(plan.base());
         return plan;
     }
 
-    private RestorePlan plan() throws IOException {
+    private RestorePlan resolve() throws IOException {
         List<Timeline> candidates = candidates();
         String command = target.before();
         if (command != null) {
@@ -81,6 +92,13 @@ final class RestorePlanner {
                 throw new IOException("there is no base backup " + target.base()
                         + (target.timeline() > 0 ? " in timeline " + target.timeline() : ""));
             }
+        }
+        if (target.timeline() == 0 && target.base() == null) {
+            String ambiguity = catalog.ambiguity();
+            if (ambiguity != null) {
+                throw new IOException(ambiguity);
+            }
+            candidates.removeIf(timeline -> catalog.isObsolete(catalog.dataSetOf(timeline)));
         }
         Collections.reverse(candidates);
         return candidates;
@@ -251,9 +269,10 @@ final class RestorePlanner {
         long position = firstWriteAfter(parts, base.offset(), until);
         if (position >= 0) {
             requireUnambiguous(parts, position);
+            requireNoOutage(timeline, position);
             return result(timeline, base, position, until);
         }
-        if (until <= timeline.toMillis()) {
+        if (until <= timeline.reachMillis()) {
             return result(timeline, base, timeline.to(), until);
         }
         requireComplete(timeline);
@@ -265,8 +284,39 @@ final class RestorePlanner {
                     + Moments.text(later.fromMillis()) + "; --timeline " + catalog.number(timeline)
                     + " restores up to the gap");
         }
-        notes.add("nothing is archived between " + Moments.text(timeline.toMillis()) + " and the target time");
+        refuse(notReached(timeline, later == null));
         return result(timeline, base, timeline.to(), timeline.toMillis());
+    }
+
+    /** Explains that the target time is after the end of a timeline. */
+    private String notReached(Timeline timeline, boolean isLatest) {
+        int number = catalog.number(timeline);
+        boolean isArchiveEnd = number == catalog.timelines().size();
+        return Moments.text(target.untilMillis()) + " is after the end of "
+                + (isArchiveEnd ? "the archive" : "timeline " + number) + ", which reaches " + timeline.end()
+                + ", so writes before that time may be missing: "
+                + (isArchiveEnd && !timeline.history().isEmpty()
+                        ? "run cairn backup flush if the server is running, or "
+                        : "")
+                + (isLatest ? "omit --until" : "use --timeline " + number + " instead of --until")
+                + " to restore up to that end";
+    }
+
+    private void requireNoOutage(Timeline timeline, long position) throws IOException {
+        Outage outage = timeline.outageAt(target.untilMillis());
+        if (outage != null) {
+            refuse("the archived node was disconnected from its primary, or lagged behind it, from "
+                    + Moments.text(outage.fromMillis()) + " to " + Moments.text(outage.toMillis())
+                    + ", so writes before " + Moments.text(target.untilMillis()) + " may be missing: use the archive of"
+                    + " another node, or --offset " + position + " for the data that this node had at that time");
+        }
+    }
+
+    private void refuse(String reason) throws IOException {
+        if (!isPreview) {
+            throw new IOException(reason);
+        }
+        notes.add(reason);
     }
 
     /** The start of the first record after an offset that was written after a time, or -1. */
@@ -315,6 +365,9 @@ final class RestorePlanner {
                         ? null
                         : Units.last(timeline, new Units.CommandPattern(command, ignoresCase), until);
                 if (found != null) {
+                    if (until > candidates.get(0).reachMillis()) { // a later occurrence may not be archived
+                        refuse(notReached(candidates.get(0), true));
+                    }
                     notes.add("stopping before the last archived " + command
                             + (until < 0 ? "" : " up to " + Moments.text(until)) + ", which ran at "
                             + Moments.text(found.unit().millis()) + " in db "
@@ -343,7 +396,7 @@ final class RestorePlanner {
         }
         notes.addAll(catalog.warnings());
         notes.add(reach(latest));
-        return new RestorePlan(timeline, base, position, momentMillis, List.copyOf(notes));
+        return new RestorePlan(catalog.dataSetOf(timeline), timeline, base, position, momentMillis, List.copyOf(notes));
     }
 
     private static String reach(Timeline timeline) {

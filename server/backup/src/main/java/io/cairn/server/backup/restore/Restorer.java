@@ -154,7 +154,8 @@ public final class Restorer {
     private Result planAndRestore(
             Target target, Function<Manifest, EngineOptions> options, String mode, Completion completion)
             throws IOException {
-        RestorePlan plan = RestorePlanner.plan(Catalog.read(archive), target, clock.wallMillis());
+        Catalog catalog = Catalog.read(archive);
+        RestorePlan plan = RestorePlanner.plan(catalog, target, clock.wallMillis());
         Manifest base = plan.base();
         if (mode.equals(AS_REPLICA) && base.hasDiverged()) {
             throw new IOException("base backup " + base.name()
@@ -163,21 +164,25 @@ public final class Restorer {
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
         requireSpace(base, into.directory());
-        String settings = restoresSettings && !mode.equals(AS_REPLICA) ? settings(base) : null;
+        String settings = restoresSettings && !mode.equals(AS_REPLICA) ? settings(catalog, plan) : null;
         plan.notes().forEach(listener::say);
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());
         String what = archive.storage().canonical() + "\n" + plan.id() + "\n" + mode + "\n";
         try (DirectoryRestore restore = DirectoryRestore.open(into, what, steps)) {
             RestoreMark mark = new RestoreMark(into.directory());
+            RestoredSlots slots = new RestoredSlots(into.directory());
             Path settingsFile = into.directory().resolve(GroupDirectives.SETTINGS_FILE);
             // An interrupted attempt may have had other options.
             mark.delete();
+            slots.write(null);
             Files.deleteIfExists(settingsFile);
             try {
                 fill(restore, plan);
+                restore.dataSet(plan.dataSetId(mode.equals(AS_REPLICA)));
                 if (!mode.equals(AS_REPLICA)) {
                     mark.create();
+                    slots.write(plan.timeline().slotsAt(base, plan.position()));
                 }
                 if (settings != null) {
                     PrivateFile.replace(settingsFile, settings.getBytes(StandardCharsets.US_ASCII));
@@ -199,9 +204,9 @@ public final class Restorer {
         }
     }
 
-    private @Nullable String settings(Manifest base) throws IOException {
+    private @Nullable String settings(Catalog catalog, RestorePlan plan) throws IOException {
         try {
-            return new ArchivedSettings(archive).newest(base);
+            return new ArchivedSettings(archive).newest(catalog, plan.dataSet(), plan.base());
         } catch (CorruptBackupException e) {
             throw new IOException(
                     e.getMessage() + "; replace it from a copy of the archive, or restore with --no-settings", e);

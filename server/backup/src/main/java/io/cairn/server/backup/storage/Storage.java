@@ -62,7 +62,7 @@ public interface Storage {
         return read(name);
     }
 
-    /** Stores a file atomically and durably. A file of the same name can only be an identical or a corrupt copy. */
+    /** Stores a file atomically and durably. It replaces a file of the same name. */
     void put(Path file, String name, Cancellation cancellation) throws IOException;
 
     /** Stores a short text atomically and durably. */

@@ -22,11 +22,25 @@ public final class SampleArchive {
     public final Archive archive;
     public final Path root;
     private final Path scratch;
+    private Origin origin = Origin.UNKNOWN;
+    private String replicationId = "id";
+    private long keys;
 
     public SampleArchive(Path directory) throws IOException {
         this.scratch = directory;
         this.root = directory.resolve("archive");
         this.archive = Archive.make(root.toString());
+    }
+
+    /** Makes the following files those of another server. */
+    public void server(Origin nextOrigin, String nextReplicationId, long keysOfBases) {
+        origin = nextOrigin;
+        replicationId = nextReplicationId;
+        keys = keysOfBases;
+    }
+
+    public Path heartbeat(String history, ChainLink end, long millis) throws IOException {
+        return write(Archive.heartbeatName(history), new Heartbeat(history, end, millis, origin).text());
     }
 
     public static String history(long sequence) {
@@ -41,14 +55,26 @@ public final class SampleArchive {
 
     /** Adds a part with one PING for each timestamp. */
     public LogPart part(String history, ChainLink start, long... millis) throws IOException {
+        return part(history, start, List.of(), millis);
+    }
+
+    public LogPart part(String history, ChainLink start, List<Outage> outages, long... millis) throws IOException {
         Path directory = Files.createTempDirectory(scratch, "wal");
-        try (Wal wal =
-                Wal.open(FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> "id")) {
+        try (Wal wal = Wal.open(
+                FsDirectory.open(directory), WalOptions.defaults(), () -> 1, start.offset(), () -> replicationId)) {
             for (long each : millis) {
                 wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
             }
             LogPart part = LogPart.write(
-                    scratch.resolve("part"), wal, history, start, wal.end(), ValueType.BASELINE, DialectHistory.NONE);
+                    scratch.resolve("part"),
+                    wal,
+                    history,
+                    start,
+                    wal.end(),
+                    ValueType.BASELINE,
+                    DialectHistory.NONE,
+                    origin,
+                    outages);
             Path file = root.resolve(Archive.partName(part));
             Files.createDirectories(file.resolveSibling(""));
             Files.move(scratch.resolve("part"), file);
@@ -87,14 +113,16 @@ public final class SampleArchive {
                 takenMillis,
                 recordMillis,
                 lineage,
-                WalIdentity.of("id"),
+                WalIdentity.of(replicationId),
                 offset,
                 0,
                 16,
                 false,
                 "1",
-                0,
-                List.of(rows));
+                keys,
+                List.of(rows),
+                origin,
+                takenMillis);
         write(Archive.manifestName(base), base.text());
         return base;
     }

@@ -2,21 +2,27 @@ package io.cairn.server.backup.restore;
 
 import static io.cairn.server.backup.archive.SampleArchive.RECORD_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.ChainLink;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
+import io.cairn.server.backup.archive.Origin;
+import io.cairn.server.backup.archive.Outage;
 import io.cairn.server.backup.archive.Pruning;
 import io.cairn.server.backup.archive.SampleArchive;
+import io.cairn.server.backup.archive.Timeline;
 import io.cairn.server.backup.archive.Verification;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.BitSet;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -196,11 +202,81 @@ final class TimelinesTest {
     }
 
     @Test
-    void aTimeAfterTheEndYieldsTheTimeOfTheEnd() throws IOException {
+    void aTimeAfterTheEndIsRefused() throws IOException {
         sample.first(HISTORY, 0, 0, 20);
         sample.part(HISTORY, START, 100);
-        assertEquals(100, plan(until(500)).momentMillis());
-        assertNote("nothing is archived between", plan(until(500)));
+        String end = "after the end of the archive, which reaches " + Moments.text(100) + ", offset 14";
+        assertRefused(end, until(101));
+        assertRefused(end, new Target(1, null, 101, -1, null));
+        assertRefused(end, new Target(0, null, 101, -1, "PING"));
+        assertEquals(RECORD_BYTES, plan(until(100)).position());
+        assertNote(end, RestorePlanner.preview(Catalog.read(sample.archive), until(101), Long.MAX_VALUE));
+
+        sample.first(SampleArchive.history(400), 5, 0, 410);
+        assertRefused("after the end of timeline 1", until(200));
+    }
+
+    @Test
+    void aHeartbeatCoversIdleTimeOnlyAtTheEndOfItsTimeline() throws IOException {
+        sample.first(HISTORY, 0, 0, 20);
+        sample.heartbeat(HISTORY, START, 50);
+        assertEquals(50, plan(until(50)).momentMillis());
+        LogPart part = sample.part(HISTORY, START, 100);
+        LogPart last = sample.part(HISTORY, part.end(), 200);
+        Path heartbeat = sample.heartbeat(HISTORY, last.end(), 500);
+        assertEquals(last.to(), plan(until(500)).position());
+        assertRefused("reaches " + Moments.text(500), until(501));
+
+        last.file().delete(); // as in a copy of the archive that is not complete yet
+        assertRefused("reaches " + Moments.text(100), until(300));
+        sample.part(HISTORY, part.end(), 210); // another write at the same offset
+        assertRefused("reaches " + Moments.text(210), until(300));
+
+        Files.writeString(heartbeat, "cairn heartbeat 1\n");
+        assertNote("may reach a later time", plan(Target.LATEST));
+    }
+
+    @Test
+    void pruningDeletesTheHeartbeatWithItsHistory() throws IOException {
+        sample.first(HISTORY, 0, 0, 20);
+        Path former = sample.heartbeat(HISTORY, sample.part(HISTORY, START, 100).end(), 200);
+        String next = SampleArchive.history(400);
+        LogPart part = sample.part(next, ChainLink.unchained(50), 405);
+        sample.base(part, 410);
+        sample.heartbeat(next, part.end(), 500);
+        prune(1);
+        assertFalse(Files.exists(former));
+        assertEquals(part.to(), plan(until(500)).position());
+    }
+
+    @Test
+    void aTimeAtWhichAReplicaLackedWritesIsRefused() throws IOException {
+        sample.first(HISTORY, 0, 0, 20);
+        LogPart before = sample.part(HISTORY, START, 100);
+        LogPart lagging = sample.part(HISTORY, before.end(), List.of(new Outage(150, 401)), 400);
+        assertRefused("reaches " + Moments.text(150), until(450));
+        sample.part(HISTORY, lagging.end(), List.of(new Outage(150, 510)), 500, 600);
+        assertEquals(before.to(), plan(until(150)).position());
+        assertRefused("from " + Moments.text(150) + " to " + Moments.text(510), until(151));
+        assertRefused("--offset " + lagging.to(), until(450));
+        assertEquals(3 * RECORD_BYTES, plan(until(510)).position());
+    }
+
+    @Test
+    void theSlotsAreThoseOfTheRestoredPoint() throws IOException {
+        sample.server(new Origin(null, new BitSet(), false), "id", 0);
+        Manifest base = sample.first(HISTORY, 0, 0, 20); // before the cluster was created
+        sample.server(new Origin(null, SlotRanges.of("0-99"), false), "id", 0);
+        LogPart first = sample.part(HISTORY, START, 100);
+        sample.server(new Origin(null, SlotRanges.of("0-49"), false), "id", 0);
+        LogPart second = sample.part(HISTORY, first.end(), 200);
+        sample.server(new Origin(null, SlotRanges.of("0-9 20"), false), "id", 0);
+        sample.heartbeat(HISTORY, second.end(), 300);
+        Timeline timeline = plan(Target.LATEST).timeline();
+        assertEquals(SlotRanges.of("0-99"), timeline.slotsAt(base, 0));
+        assertEquals(SlotRanges.of("0-99"), timeline.slotsAt(base, first.to()));
+        assertEquals(SlotRanges.of("0-49"), timeline.slotsAt(base, first.to() + 1));
+        assertEquals(SlotRanges.of("0-9 20"), timeline.slotsAt(base, second.to()));
     }
 
     @Test

@@ -123,7 +123,9 @@ final class DataFilesIT {
                 base.slots(),
                 base.version(),
                 base.keys(),
-                files);
+                files,
+                base.origin(),
+                base.currentMillis());
         Files.copy(file, archive().resolve(Archive.rowsName(corrupt.sum())));
         Files.writeString(archive().resolve(Archive.manifestName(later)), later.text());
     }

@@ -2,14 +2,17 @@ package io.cairn.server.backup.tool;
 
 import static io.cairn.server.backup.tool.RestoreChecks.assertRefused;
 import static io.cairn.server.backup.tool.RestoreChecks.awaitArchived;
+import static io.cairn.server.backup.tool.RestoreChecks.copyingTo;
 import static io.cairn.server.backup.tool.RestoreChecks.info;
 import static io.cairn.server.backup.tool.RestoreChecks.restoredKeys;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
@@ -20,6 +23,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** One server writes to an archive, and it notices when the archive loses what it has written. */
 final class ArchiveOwnerIT {
@@ -33,9 +38,15 @@ final class ArchiveOwnerIT {
         final RunningServer server;
         final RespClient client;
 
+        final TestClock clock = TestClock.running();
+
         Node(String data) throws IOException {
+            this(data, "--archive-dir", archive.toString());
+        }
+
+        Node(String data, String directive, String destination) throws IOException {
             String dir = Files.createDirectories(directory.resolve(data)).toString();
-            server = RunningServer.start("--dir", dir, "--archive-dir", archive.toString(), "--archive-timeout", "0");
+            server = RunningServer.start(clock, "--dir", dir, directive, destination, "--archive-timeout", "0");
             client = new RespClient(server.port());
         }
 
@@ -120,6 +131,65 @@ final class ArchiveOwnerIT {
             first.archive("last");
         }
         assertEquals("early first last", restoredKeys(archive));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--archive-dir", "--archive-command"})
+    void aCopyOfAnIdleOwnerIsRefused(String directive) throws IOException {
+        String destination = directive.equals("--archive-dir") ? archive.toString() : copyingTo(archive);
+        try (Node live = new Node("live", directive, destination)) {
+            live.archive("early");
+            LiveDirectory.copy(directory.resolve("live"), directory.resolve("copy"));
+            for (int start = 0; start < 2; start++) {
+                try (Node copy = new Node("copy", directive, destination)) {
+                    copy.assertCannotArchive("was copied to this one");
+                    assertEquals("1", info(copy.client, "archive_refused"));
+                }
+            }
+            live.archive("late");
+        }
+        assertEquals("early late", restoredKeys(archive));
+    }
+
+    /** Copies a running server's directory like a snapshot of its file system, which keeps the inodes. */
+    private void snapshot(String from, String to) throws IOException {
+        LiveDirectory.copy(directory.resolve(from), directory.resolve(to));
+        Path work = directory.resolve(to).resolve("archive");
+        Files.writeString(work.resolve("running"), Files.getAttribute(work, "unix:ino") + " 0 other-boot\n");
+    }
+
+    @Test
+    void aSnapshotOwnsTheArchiveOnlyIfTheOwnerDoesNotAnswer() throws IOException {
+        Path probe = archive.resolve("PROBE");
+        String owner;
+        try (Node live = new Node("live")) {
+            live.archive("early");
+            snapshot("live", "clone");
+            snapshot("live", "rebooted");
+            owner = Files.readString(archive.resolve("OWNER"));
+            try (Node clone = new Node("clone")) {
+                Await.await("the clone is refused", () -> {
+                    live.server.scheduler().runRound("archive-owner");
+                    return info(clone.client, "archive_refused").equals("1");
+                });
+                clone.assertCannotArchive("belongs to");
+            }
+            awaitArchived(live.client);
+        }
+        try (Node clone = new Node("clone")) {
+            clone.assertCannotArchive("belongs to another server");
+        }
+        try (Node rebooted = new Node("rebooted")) {
+            Await.await("a probe", () -> Files.exists(probe));
+            assertEquals(owner, Files.readString(archive.resolve("OWNER")));
+            Await.await("the probe times out", () -> {
+                rebooted.clock.advance(10_000);
+                return !Files.exists(probe);
+            });
+            rebooted.archive("late");
+            assertEquals("0", info(rebooted.client, "archive_gaps"));
+        }
+        assertEquals("early late", restoredKeys(archive));
     }
 
     /** Earlier releases recorded no owner. */

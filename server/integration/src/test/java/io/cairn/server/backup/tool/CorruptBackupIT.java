@@ -49,6 +49,7 @@ final class CorruptBackupIT {
         try (Stream<Path> files = Files.walk(archive)) {
             return files.filter(Files::isRegularFile)
                     .filter(file -> !file.endsWith("LOCK") && !file.endsWith("OWNER"))
+                    .filter(file -> !file.getParent().endsWith("heartbeats"))
                     .sorted()
                     .toList();
         }
@@ -63,6 +64,18 @@ final class CorruptBackupIT {
         assertEquals(1, restored.status(), damage + " " + file);
         assertTrue(restored.messages().contains(file.getFileName().toString()), damage + " <- " + restored);
         assertFalse(Files.exists(into.resolve("CURRENT")), damage + " " + file);
+    }
+
+    @Test
+    void aCorruptHeartbeatIsReportedButPreventsNoRestore() throws IOException {
+        Path heartbeat;
+        try (Stream<Path> files = Files.list(archive.resolve("heartbeats"))) {
+            heartbeat = files.findFirst().orElseThrow();
+        }
+        Files.writeString(heartbeat, Files.readString(heartbeat).replace("time 1", "time 2"));
+        ToolRun verified = ToolRun.of("verify", archive);
+        assertTrue(verified.messages().contains(heartbeat + " is damaged"), verified::toString);
+        ToolRun.succeed("restore", archive, directory.resolve("restored"));
     }
 
     @Test

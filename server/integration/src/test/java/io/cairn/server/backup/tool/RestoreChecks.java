@@ -30,6 +30,11 @@ final class RestoreChecks {
                         && info(client, "backup_in_progress").equals("0"));
     }
 
+    /** An {@code archive-command} that copies into a directory. */
+    static String copyingTo(Path archive) {
+        return "mkdir -p \"$(dirname " + archive + "/%f)\" && cp %p " + archive + "/%f";
+    }
+
     static void assertRefused(String reason, Object... args) {
         ToolRun run = ToolRun.of(args);
         assertTrue(run.status() != 0 && run.messages().contains(reason), reason + " <- " + run);

@@ -45,22 +45,39 @@ final class ListCommand implements Callable<Integer> {
     }
 
     private void print(Catalog catalog) {
-        console.line("%-31s %13s %12s %16s  %s", "base", "keys", "size", "offset", "version");
+        console.line("%-31s %13s %12s %16s  %-40s  %s", "base", "keys", "size", "offset", "data set", "version");
         for (Manifest base : catalog.bases()) {
             console.line(
-                    "%-31s %,13d %12s %16d  %s",
-                    base.name(), base.keys(), Console.size(base.bytes()), base.offset(), base.version());
+                    "%-31s %,13d %12s %16d  %-40s  %s",
+                    base.name(),
+                    base.keys(),
+                    Console.size(base.bytes()),
+                    base.offset(),
+                    dataSetOf(base, catalog),
+                    base.version());
         }
         for (Timeline timeline : catalog.timelines()) {
             console.line(
                     "%s from %s to %s, offset %d to %d%s",
                     timeline.bases().isEmpty() ? "no base backup for the WAL" : "any moment",
                     Moments.text(timeline.fromMillis()),
-                    Moments.text(timeline.toMillis()),
+                    Moments.text(timeline.reachMillis()),
                     timeline.from(),
                     timeline.to(),
-                    catalog.timelines().size() == 1 ? "" : " (timeline " + catalog.number(timeline) + ")");
+                    (catalog.timelines().size() == 1 ? "" : " (timeline " + catalog.number(timeline) + ")")
+                            + (catalog.dataSets().size() == 1
+                                    ? ""
+                                    : " of data set "
+                                            + catalog.dataSetOf(timeline).id()));
         }
+    }
+
+    private static String dataSetOf(Manifest base, Catalog catalog) {
+        return catalog.dataSets().stream()
+                .filter(set -> set.has(base))
+                .findFirst()
+                .orElseThrow()
+                .id();
     }
 
     private void printJson(Catalog catalog) {
@@ -71,22 +88,31 @@ final class ListCommand implements Callable<Integer> {
                         base.keys(),
                         base.bytes(),
                         base.offset(),
-                        base.version()))
+                        base.version(),
+                        dataSetOf(base, catalog)))
                 .toList();
         List<TimelineReport> timelines = catalog.timelines().stream()
                 .map(timeline -> new TimelineReport(
                         catalog.number(timeline),
                         !timeline.bases().isEmpty(),
                         Instant.ofEpochMilli(timeline.fromMillis()),
-                        Instant.ofEpochMilli(timeline.toMillis()),
+                        Instant.ofEpochMilli(timeline.reachMillis()),
                         timeline.from(),
-                        timeline.to()))
+                        timeline.to(),
+                        catalog.dataSetOf(timeline).id()))
                 .toList();
         console.json(Json.object("base_backups", bases, "timelines", timelines, "warnings", catalog.warnings()));
     }
 
-    private record BaseReport(String name, Instant time, long keys, long bytes, long offset, String version) {}
+    private record BaseReport(
+            String name, Instant time, long keys, long bytes, long offset, String version, String dataSet) {}
 
     private record TimelineReport(
-            int number, boolean restorable, Instant fromTime, Instant toTime, long fromOffset, long toOffset) {}
+            int number,
+            boolean restorable,
+            Instant fromTime,
+            Instant toTime,
+            long fromOffset,
+            long toOffset,
+            String dataSet) {}
 }

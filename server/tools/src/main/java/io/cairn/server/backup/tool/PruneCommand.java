@@ -7,7 +7,9 @@ import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.Json;
 import io.cairn.server.tool.JsonOption;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -24,9 +26,15 @@ final class PruneCommand implements Callable<Integer> {
     @Option(
             names = "--keep",
             paramLabel = "NUMBER",
-            required = true,
-            description = "The number of base backups to keep, at least 1")
-    private int keep;
+            description =
+                    "The number of base backups to keep of each data set, at least 1. Default with --discard: all")
+    private @Nullable Integer keep;
+
+    @Option(
+            names = "--discard",
+            paramLabel = "ID",
+            description = "Delete all backups of a data set, as named by list. Stop any server that still archives it")
+    private List<String> discarded = List.of();
 
     @Mixin
     private JsonOption json = new JsonOption();
@@ -37,14 +45,22 @@ final class PruneCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (keep < 1) {
+        if (keep == null && discarded.isEmpty()) {
+            throw new IllegalArgumentException("specify --keep or --discard");
+        }
+        if (keep != null && keep < 1) {
             throw new IllegalArgumentException("--keep must be 1 or more: to delete all backups, delete the archive");
         }
-        Pruning pruned = Pruning.run(archive.open(), keep, Long.MAX_VALUE);
+        Pruning pruned =
+                Pruning.run(archive.open(), keep == null ? Integer.MAX_VALUE : keep, Long.MAX_VALUE, discarded);
         if (json.isSet()) {
             console.json(Json.object("base_backups", pruned.bases(), "bytes", pruned.bytes()));
         } else {
             console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
+        }
+        if (pruned.dataSets() > 1) {
+            console.say("kept the backups of " + pruned.dataSets()
+                    + " unrelated data sets; cairn backup list shows them, and --discard deletes one");
         }
         for (ArchiveFile file : pruned.pending()) {
             console.say(

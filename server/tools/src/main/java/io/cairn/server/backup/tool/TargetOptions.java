@@ -23,7 +23,7 @@ final class TargetOptions {
             paramLabel = "TIME",
             description =
                     "Include the writes up to a time: '2026-12-19 14:03:22 UTC', 'yesterday 12:00', '10 minutes ago'."
-                            + " The default time zone is that of this machine")
+                            + " The default time zone is that of this machine. A restore fails if the archive does not reach that time")
     private @Nullable String until;
 
     @Option(names = "--offset", paramLabel = "OFFSET", description = "Include the writes up to a WAL offset")
@@ -45,7 +45,8 @@ final class TargetOptions {
     @Option(
             names = "--timeline",
             paramLabel = "NUMBER",
-            description = "Use this timeline, as numbered by list. Default: the latest one that contains the target")
+            description =
+                    "Use this timeline, as numbered by list. Default: the latest one that contains the target, unless the archive holds several data sets")
     private @Nullable Integer timeline;
 
     /** The target. Reports how a time was understood. */
