@@ -55,6 +55,8 @@ backup:
 restore:
   # One entry per shard: the URL of one pod's archive, such as s3://BUCKET/PREFIX/cairn-shard0-0, or "none".
   archives: []
+  # The slots of the shards whose backups are not restored, such as "8192-16383". The log of join names them.
+  giveUpSlots: ""
   # The time to restore, such as "2026-12-19 14:03:22 UTC". Empty for the end of each archive.
   until: ""
   # Like backup.secretName, which is the default.

@@ -144,6 +144,9 @@ spec:
             - --empty-shard={{ index $shards $i }}-0.{{ include "cairn.domain" (list $ "node") }}:{{ $.Values.ports.client }}
             {{- end }}
             {{- end }}
+            {{- with .Values.restore.giveUpSlots }}
+            - --give-up-slots={{ . }}
+            {{- end }}
             {{- include "cairn.toolOptions" . | nindent 12 }}
             - {{ $host }}:{{ .Values.ports.client }}
         {{- end }}

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -22,9 +23,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -161,6 +164,56 @@ class RestoredShardIT {
                         .out());
         assertEquals(HIGH, all.get(0).text("GET", HIGH));
         assertEquals(LOW, all.get(4).text("GET", LOW));
+    }
+
+    @Test
+    void refusesAClusterThatLacksTheBackupOfAShard() throws IOException {
+        List<Node> original = new ArrayList<>();
+        for (String archive : List.of("low", "high")) {
+            original.addAll(testbed.startClusterNodes(
+                    1, "--archive-dir", directory.resolve(archive).toString()));
+        }
+        cluster("create", original, "--shards", 2).exited(0);
+        original.get(0).text("SET", LOW, LOW); // the other shard has no keys, and no WAL
+        for (Node node : original) {
+            Await.await(
+                    "a base backup",
+                    () -> CommandRun.of("backup", "flush", "-p", node.port()).status() == 0);
+        }
+
+        Node alone = restoredAlone("low");
+        String missing = "--give-up-slots 8192-16383";
+        refuses(cluster("create", List.of(alone)), missing);
+        refuses(join(layout("%s", alone), alone), missing);
+        refuses(cluster("create", List.of(alone), "--give-up-slots", "8193-16383"), missing);
+        Node added = testbed.startClusterNodes(1).get(0);
+        refuses(cluster("create", List.of(alone, added), "--shards", 2, "--empty-shard", added), missing);
+        assertUnchanged(List.of(alone, added));
+        cluster("create", List.of(alone), "--give-up-slots", "8192-9000,9001-16383")
+                .exited(0);
+        assertEquals(LOW, alone.text("GET", LOW));
+
+        cluster("create", List.of(restoredAlone("low"), restoredAlone("high")), "--shards", 2)
+                .exited(0);
+    }
+
+    @Test
+    void aLongRangeWithoutKeysRevealsAMissingShardIfTheBackupRecordsNoSlots() throws IOException {
+        String[] keys = IntStream.range(0, 400).mapToObj(i -> "k" + i).toArray(String[]::new);
+        String[] low = Stream.of(keys)
+                .filter(key -> KeySlot.of(key.getBytes(StandardCharsets.US_ASCII)) < KeySlot.COUNT / 2)
+                .toArray(String[]::new);
+        refuses(cluster("create", List.of(restored(backup(low)))), "--give-up-slots 81", "-16383");
+
+        BitSet empty = SlotRanges.of("0-16383");
+        Stream.of(keys).forEach(key -> empty.clear(KeySlot.of(key.getBytes(StandardCharsets.US_ASCII))));
+        assertEquals(new BitSet(), ClusterBootstrap.improbableGaps(empty, KeySlot.COUNT - empty.cardinality()));
+    }
+
+    private Node restoredAlone(String archive) throws IOException {
+        Path data = Files.createTempDirectory(directory, "data");
+        CommandRun.of("backup", "restore", directory.resolve(archive), data).exited(0);
+        return testbed.startClusterNodes(1, "--dir", data.toString()).get(0);
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
@@ -15,12 +16,17 @@ import java.util.stream.IntStream;
  * Chooses the primaries of a new cluster and their slots. A node that was restored from a backup has claimed the slots
  * in which it has keys. It keeps them, and becomes the primary of its shard.
  *
- * <p>A backup does not record the empty slots of its shard, so a slot without keys may also be one whose backup is
- * missing. Such slots are therefore assigned only if every shard has a backup or is declared empty.
+ * <p>A slot without keys may also be one whose backup is missing. Such slots are therefore assigned only if every shard
+ * has a backup or is declared empty, and if each of them belonged to a restored shard or is given up. A backup of a
+ * standalone server or of a release before 2.0 does not record its slots. Keys are spread evenly over the slots, so a long
+ * range without any then counts as a missing shard.
  *
  * <p>The plan stays the same when a part of it has been applied, so that runs can be interrupted or concurrent.
  */
 final class ClusterBootstrap {
+    /** The probability below which a range of empty slots is taken for a missing shard. */
+    private static final double MAX_CHANCE = 1e-9;
+
     private final Layout layout;
     private final List<NodeView> nodes;
 
@@ -34,13 +40,15 @@ final class ClusterBootstrap {
      * Returns the primary of each shard in the order of the layout, with the slots that it has yet to take.
      *
      * @param empty nodes whose shards need no backup
+     * @param givenUp slots that need no backup
      */
-    Map<NodeView, BitSet> plan(Collection<Address> empty) throws ToolException {
+    Map<NodeView, BitSet> plan(Collection<Address> empty, BitSet givenUp) throws ToolException {
         List<NodeView> primaries = new ArrayList<>();
         for (List<Address> shard : layout.shards()) {
             primaries.add(primaryOf(shard, empty));
         }
         requireDisjoint(primaries);
+        requireBackups(primaries, givenUp);
         Map<NodeView, BitSet> plan = new LinkedHashMap<>();
         List<BitSet> added = distribute(
                 layout,
@@ -79,6 +87,51 @@ final class ClusterBootstrap {
                     "restore it, or start the shard without data with --empty-shard " + primary.address());
         }
         return primary;
+    }
+
+    /** Fails if a slot belonged to none of the restored shards. */
+    private static void requireBackups(List<NodeView> primaries, BitSet givenUp) throws ToolException {
+        List<NodeView> restored = select(primaries, node -> node.hasData() || node.restoredSlots() != null);
+        if (restored.isEmpty()) {
+            return;
+        }
+        BitSet covered = new BitSet();
+        boolean isRecorded = true;
+        for (NodeView node : restored) {
+            BitSet recorded = node.restoredSlots();
+            isRecorded &= recorded != null;
+            covered.or(Objects.requireNonNullElse(recorded, new BitSet()));
+        }
+        BitSet owned = new BitSet();
+        primaries.forEach(node -> owned.or(node.myself().slots()));
+        covered.or(owned);
+        BitSet missing = new BitSet();
+        missing.set(0, SlotRanges.SLOTS);
+        missing.andNot(covered);
+        if (!isRecorded) {
+            long keys = restored.stream().mapToLong(NodeView::keys).sum();
+            missing = improbableGaps(missing, (int) Math.min(keys, owned.cardinality()));
+        }
+        if (!missing.stream().allMatch(givenUp::get)) {
+            String ranges = SlotRanges.text(missing).replace(' ', ',');
+            throw new ToolException(
+                    "the slots " + ranges + " belonged to none of the restored shards, so their keys would be missing",
+                    "restore the backup of every shard, or create the cluster without those keys with --give-up-slots "
+                            + ranges);
+        }
+    }
+
+    /** The ranges of empty slots that are too long to be a matter of chance, given the number of slots with keys. */
+    static BitSet improbableGaps(BitSet empty, int slotsWithKeys) {
+        BitSet gaps = new BitSet();
+        for (int from = empty.nextSetBit(0); from >= 0; from = empty.nextSetBit(empty.nextClearBit(from))) {
+            int end = empty.nextClearBit(from);
+            double share = (end - from) / (double) SlotRanges.SLOTS;
+            if ((slotsWithKeys + 1) * Math.pow(1 - share, slotsWithKeys) < MAX_CHANCE) {
+                gaps.set(from, end);
+            }
+        }
+        return gaps;
     }
 
     private static List<NodeView> select(List<NodeView> nodes, Predicate<NodeView> condition) {

@@ -96,13 +96,13 @@ final class ClusterJoin {
     }
 
     /** Returns what {@link #create} would do, or fails if the restored nodes do not form a cluster. */
-    Map<NodeView, BitSet> plan(EmptyShards empty) throws IOException {
-        return new ClusterBootstrap(layout, survey.all()).plan(empty.in(layout));
+    Map<NodeView, BitSet> plan(MissingBackups missing) throws IOException {
+        return new ClusterBootstrap(layout, survey.all()).plan(missing.emptyShards(layout), missing.slots());
     }
 
     /** Gives one node of each shard its slots, and introduces these nodes. The others then {@link #join}. */
-    void create(EmptyShards empty) throws IOException {
-        Map<NodeView, BitSet> plan = plan(empty);
+    void create(MissingBackups missing) throws IOException {
+        Map<NodeView, BitSet> plan = plan(missing);
         List<NodeView> primaries = List.copyOf(plan.keySet());
         for (int i = 0; i < primaries.size(); i++) {
             NodeView primary = primaries.get(i);

@@ -34,7 +34,8 @@ import picocli.CommandLine.Mixin;
                     + " that belongs to another cluster is refused before anything is changed.",
             "",
             "One node of each shard may be restored from a backup, and becomes its primary. Then every shard needs a"
-                    + " restored node or --empty-shard, and the slots of their keys must not overlap.",
+                    + " restored node or --empty-shard, and the slots of their keys must not overlap."
+                    + " Slots that belonged to none of the restored shards need --give-up-slots.",
             "",
             "It is safe to repeat: the command completes an interrupted run, and leaves a complete cluster as it is.",
             "",
@@ -58,7 +59,7 @@ public final class CreateCommand implements Callable<Integer> {
     private LayoutOptions nodes = new LayoutOptions();
 
     @Mixin
-    private EmptyShards empty = new EmptyShards();
+    private MissingBackups missing = new MissingBackups();
 
     @Mixin
     private Rounds rounds = new Rounds();
@@ -82,7 +83,7 @@ public final class CreateCommand implements Callable<Integer> {
         rounds.repeat(console, () -> {
             ClusterJoin join = new ClusterJoin(layout, login, change -> {});
             if (join.canCreate()) {
-                join.create(empty);
+                join.create(missing);
             }
             join.joinAll();
             List<NodeView> all = join.survey().all();
@@ -102,7 +103,7 @@ public final class CreateCommand implements Callable<Integer> {
         }
         List<NodeView> all = join.survey().all();
         if (join.canCreate()) {
-            join.plan(empty);
+            join.plan(missing);
             return;
         }
         join.requireDisjointRestores();

@@ -37,7 +37,8 @@ import picocli.CommandLine.Spec;
                     + " failovers to the cluster or the Sentinels.",
             "",
             "One node of each new shard may be restored from a backup, and becomes its primary. Then every shard needs"
-                    + " a restored node or --empty-shard, and the slots of their keys must not overlap.",
+                    + " a restored node or --empty-shard, and the slots of their keys must not overlap."
+                    + " Slots that belonged to none of the restored shards need --give-up-slots.",
             "",
             "Under Sentinel, start every node with min-replicas-to-ack and with replicaof 127.0.0.1 0, so that it has"
                     + " no role of its own. The Sentinels must accept the same login and certificate as the nodes.",
@@ -87,7 +88,7 @@ public final class JoinCommand implements Callable<Integer> {
     private boolean watches;
 
     @Mixin
-    private EmptyShards empty = new EmptyShards();
+    private MissingBackups missing = new MissingBackups();
 
     @Mixin
     private Rounds rounds = new Rounds();
@@ -150,9 +151,9 @@ public final class JoinCommand implements Callable<Integer> {
                 new GroupBootstrap(layout, join).bootstrapIfNew(self.equals(layout.first()));
             } else if (join.canCreate()) {
                 if (self.equals(layout.first())) {
-                    join.create(empty);
+                    join.create(missing);
                 } else {
-                    join.plan(empty); // Every node reports why the cluster is not created.
+                    join.plan(missing); // Every node reports why the cluster is not created.
                 }
             }
             join.join(join.survey().of(self));

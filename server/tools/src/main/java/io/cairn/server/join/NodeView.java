@@ -8,6 +8,7 @@ import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,10 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
         return !isStandby() && !info.databases().isEmpty();
     }
 
+    long keys() {
+        return info.databases().stream().mapToLong(db -> db.number("keys")).sum();
+    }
+
     boolean hasSlots() {
         return !myself.slots().isEmpty();
     }
@@ -103,6 +108,16 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
     /** Whether the node has keys but has never been part of a cluster, as after a restore. */
     boolean isRestored() {
         return hasKeys() && known.size() == 1 && info.number("cluster_my_epoch") == 0;
+    }
+
+    /** The slots of the shard whose backup the node was restored from, or null if it reports none. */
+    @Nullable
+    BitSet restoredSlots() {
+        if (!info.has("restored_slots")) {
+            return null;
+        }
+        String ranges = info.text("restored_slots");
+        return ranges.isEmpty() ? new BitSet() : SlotRanges.of(ranges.replace(',', ' '));
     }
 
     /** Whether the two nodes know a node in common, which may be one of them. */

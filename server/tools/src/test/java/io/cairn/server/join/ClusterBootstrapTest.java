@@ -73,11 +73,13 @@ class ClusterBootstrapTest {
         List<NodeView> nodes = List.of(withoutKeys(1, 0), withoutKeys(2, 500), withoutKeys(3, 0), withoutKeys(4, 0));
         ClusterBootstrap bootstrap = new ClusterBootstrap(
                 Layout.of(nodes.stream().map(NodeView::address).toList(), 2), nodes);
-        ToolException refusal = assertThrows(ToolException.class, () -> bootstrap.plan(List.of()));
+        ToolException refusal = assertThrows(ToolException.class, () -> bootstrap.plan(List.of(), new BitSet()));
         assertTrue(String.valueOf(refusal.getMessage()).contains("no backup was restored"), refusal::toString);
         assertEquals(
                 List.of(nodes.get(1), nodes.get(2)),
-                List.copyOf(bootstrap.plan(List.of(nodes.get(2).address())).keySet()));
+                List.copyOf(bootstrap
+                        .plan(List.of(nodes.get(2).address()), new BitSet())
+                        .keySet()));
     }
 
     private static NodeView withoutKeys(int port, long walStart) {
