@@ -64,7 +64,7 @@ final class ExampleRunner implements AutoCloseable {
 
     /** Any other program fails the test, so that a new example is either executed or excluded deliberately. */
     private static final Pattern PROGRAMS = Pattern.compile(
-            "(until )?((bin/)?cairn[- ](server|cluster|group|status|config|check|log|backup|load|migrate|rdb|rebalance|salvage)|redis-(cli|server|sentinel)|cp|mv|chmod|chown|mkdir)( .*)?");
+            "(until |REDISCLI_AUTH=\\w+ )?((bin/)?cairn[- ](server|cluster|group|status|config|check|log|backup|load|migrate|rdb|rebalance|salvage)|redis-(cli|server|sentinel)|cp|mv|chmod|chown|mkdir)( .*)?");
 
     /** Kills the first server, or the one with the given port. A test waits for a condition instead of sleeping. */
     private static final Pattern KILL = Pattern.compile("kill -9 %(?:1|\\?(\\d+))(?: && sleep \\d+)?");

@@ -332,16 +332,16 @@ class ManualIT {
             examples.run("redis-cli flushall");
         });
         examples.before("--to-server", () -> {
-            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6380 get cart:7"));
+            assertEquals("\"boots\"\n", examples.run("REDISCLI_AUTH=PASSWORD redis-cli -p 6380 get cart:7"));
             examples.stop(6380);
         });
         examples.before("-p 6390 shutdown", () -> {
-            assertEquals("\"boots\"\n", examples.run("redis-cli -p 6390 get cart:7"));
+            assertEquals("\"boots\"\n", examples.run("REDISCLI_AUTH=PASSWORD redis-cli -p 6390 get cart:7"));
             examples.run("cairn server --dir /var/tmp/drill --port 6390 --archive-dir /backup/cairn");
             assertArchiveRefuses(6390);
         });
         examples.before("claim -p", () -> {
-            String link = "redis-cli -p 6381 info replication";
+            String link = "REDISCLI_AUTH=PASSWORD redis-cli -p 6381 info replication";
             awaitText("master_link_status:up", () -> examples.run(link));
             assertEquals("0", Await.field(examples.run(link), "link_full_resyncs"));
             examples.stop(6381);
