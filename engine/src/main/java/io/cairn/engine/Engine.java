@@ -7,6 +7,7 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.directory.DirectoryUsage;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
@@ -171,6 +172,7 @@ public final class Engine implements Closeable {
         detached.primary(current == null || !current.replica());
         active.activate(opening.open(current), current != null && current.replica());
         LostWrites.deleteUnfinished(data.cutOffWrites(), identity(), offset());
+        janitor.replacedData().refresh();
         Applier.Stop stop = opening.stop();
         if (stop != null) {
             applier.stop(stop.command(), stop.reason(), stop.preventsPromotion());
@@ -437,16 +439,29 @@ public final class Engine implements Closeable {
     /**
      * Durably replaces the current keyspace with the received one, which the next batch will see. Readers of the old
      * WAL and its checkpoints must already have been asked to stop. Local writes that the primary lacks are saved
-     * first, see {@link LostWrites}. A member of a quorum group also keeps the old generation, unless the snapshot is
-     * known to continue it.
+     * first, see {@link LostWrites}. A node with a WAL also keeps the old generation, unless it is empty or the snapshot
+     * is known to continue it.
      *
      * @param primary the primary's replication ids, or null if it did not report them
      * @param mayProceed evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
      * @return false if {@code mayProceed} returned false; the received data is discarded in that case
      */
-    public boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier mayProceed)
+    public boolean install(
+            Staging staging, @Nullable WalIdentity primary, Discarded discarded, BooleanSupplier mayProceed)
             throws IOException {
-        return replacer.install(staging, primary, mayProceed, janitor.diskEvictor());
+        boolean isInstalled = replacer.install(staging, primary, discarded, mayProceed, janitor.diskEvictor());
+        janitor.replacedData().refresh();
+        return isInstalled;
+    }
+
+    /** Returns whether a history with these IDs provably has all writes of this node, once it has reached an offset. */
+    public boolean isContinuedBy(WalIdentity other, long offset) {
+        return replacer.isContinuedBy(other, offset);
+    }
+
+    /** Returns whether the node has keys, function libraries, indexes or unapplied writes, or cannot tell. */
+    public boolean mayHaveData() {
+        return KeyspaceReplacer.mayHaveData(keyspace());
     }
 
     /**
@@ -474,8 +489,10 @@ public final class Engine implements Closeable {
      * @param mayProceed evaluated under the exclusive lock, since the role or the primary may have changed meanwhile
      * @return false if {@code mayProceed} returned false or no checkpoint is old enough; the data is unchanged then
      */
-    public boolean rewind(long commonOffset, BooleanSupplier mayProceed) throws IOException {
-        return replacer.rewind(commonOffset, mayProceed);
+    public boolean rewind(long commonOffset, Discarded discarded, BooleanSupplier mayProceed) throws IOException {
+        boolean isRolledBack = replacer.rewind(commonOffset, discarded, mayProceed);
+        janitor.replacedData().refresh();
+        return isRolledBack;
     }
 
     /**

@@ -2,12 +2,14 @@ package io.cairn.engine;
 
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
 import io.cairn.engine.directory.Image;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.ReceivedAccesses;
+import io.cairn.engine.directory.ReplacedNote;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
@@ -18,6 +20,7 @@ import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
+import io.cairn.engine.replay.LaterWrites;
 import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.rows.StorageException;
@@ -84,20 +87,26 @@ final class KeyspaceReplacer {
         }
     }
 
-    boolean install(Staging staging, @Nullable WalIdentity primary, BooleanSupplier mayProceed, DiskEvictor eviction)
+    boolean install(
+            Staging staging,
+            @Nullable WalIdentity primary,
+            Discarded discarded,
+            BooleanSupplier mayProceed,
+            DiskEvictor eviction)
             throws IOException {
         try (staging) {
             return install(loaded(staging), staging.accesses(), eviction, mayProceed, (next, detached) -> {
                 Replay.all(detached, executor);
                 if (mayProceed.getAsBoolean()) {
-                    keepLocalWrites(next.keyspace(), primary);
+                    keepLocalWrites(next.keyspace(), primary, discarded);
                 }
             });
         }
     }
 
     /** Saves what only this node may have, before a snapshot replaces its data. Without a WAL, it only reports that. */
-    private void keepLocalWrites(Keyspace snapshot, @Nullable WalIdentity primary) throws IOException {
+    private void keepLocalWrites(Keyspace snapshot, @Nullable WalIdentity primary, Discarded discarded)
+            throws IOException {
         WalIdentity known =
                 primary == null ? WalIdentity.of(snapshot.state().identity().id()) : primary;
         Keyspace old = active.keyspace();
@@ -105,9 +114,10 @@ final class KeyspaceReplacer {
             LostWrites.reportBeforeFullResync(old.state(), known);
             return;
         }
-        LostWrites.keepBeforeFullResync(data, wal, old.state(), known, primary != null);
-        if (mustKeep(known, snapshot.end())) {
-            data.announceReplaced(active.generation().name(), context.clock().wallMillis());
+        LostWrites.keepBeforeFullResync(data, wal, old.state(), known, primary != null, discarded);
+        if (mayHaveData(old) && !isContinuedBy(known, snapshot.end())) {
+            ReplacedNote note = new ReplacedNote(old.state().allKeys(), discarded == Discarded.MAYBE_ACKNOWLEDGED);
+            data.announceReplaced(active.generation().name(), context.clock().wallMillis(), note);
         }
     }
 
@@ -132,24 +142,25 @@ final class KeyspaceReplacer {
         });
     }
 
-    /**
-     * Returns whether the current data must outlive a full resync. Unless the snapshot is known to include its whole
-     * history, a quorum member may hold the last copy of a committed write, and a corrupt node that of the keys which the
-     * repair of its primary has lost.
-     */
-    private boolean mustKeep(WalIdentity primary, long snapshotOffset) {
-        Keyspace old = active.keyspace();
-        boolean isQuorumMember = context.committed().required() > 0 || data.hasQuorumState();
-        boolean isContinued = Math.min(active.identity().commonEnd(primary), snapshotOffset) >= old.end();
-        boolean isCorrupt = !old.corruption().files().isEmpty();
-        return (isQuorumMember || isCorrupt) && !isContinued && mayHaveData(old);
+    boolean isContinuedBy(WalIdentity other, long offset) {
+        long common = Math.min(active.identity().commonEnd(other), offset);
+        try {
+            return common >= active.offset()
+                    || (common >= 0 && active.wal() instanceof Wal wal && !LaterWrites.mayExist(wal, common));
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot read the end of the WAL; assuming that it has writes offset={} reason=\"{}\"",
+                    common,
+                    e.toString());
+            return false;
+        }
     }
 
     /** Reads the lag first, because the applier may be running. A store that cannot be read counts as having data. */
-    private static boolean mayHaveData(Keyspace keyspace) {
+    static boolean mayHaveData(Keyspace keyspace) {
         try {
             return keyspace.lagBytes() > 0
-                    || keyspace.state().allKeys() > 0
+                    || keyspace.state().ownKeys() > 0
                     || Libraries.exist(keyspace.store())
                     || IndexDefinitions.exist(keyspace.state(), keyspace.store());
         } catch (StorageException e) {
@@ -273,13 +284,13 @@ final class KeyspaceReplacer {
         }
     }
 
-    synchronized boolean rewind(long commonOffset, BooleanSupplier mayProceed) throws IOException {
+    synchronized boolean rewind(long commonOffset, Discarded discarded, BooleanSupplier mayProceed) throws IOException {
         if (commonOffset < active.wal().start() || commonOffset >= active.wal().end()) {
             return false; // this includes a node without a WAL, whose log is always empty
         }
         Wal wal = active.generation().wal();
         long end = wal.end();
-        WalTail tail = LostWrites.keep(data, wal, commonOffset, active.identity());
+        WalTail tail = LostWrites.keep(data, wal, commonOffset, active.identity(), discarded);
         WalIdentity next = active.identity().cutAt(tail.position());
         boolean isRolledBack = cutUnchanged(tail, next, mayProceed);
         if (!isRolledBack) {

@@ -140,14 +140,14 @@ public final class Repair {
                     (copy, detached) -> {
                         repaired.set(copy);
                         long copied = copy.keyspace().state().allKeys();
-                        lostKeys[0] = ownKeys(state) - copied;
+                        lostKeys[0] = state.ownKeys() - copied;
                         List<String> lines = new ArrayList<>(losses.lines());
                         lines.add("repaired into " + copy.name() + ": keys=" + copied + " lost_keys=" + lostKeys[0]
                                 + " offset=" + state.offset() + "\n");
                         data.file(report).write(String.join("\n", lines));
                         if (!losses.isEmpty()) {
                             data.announceReplaced(
-                                    corrupt.name(), context.clock().wallMillis());
+                                    corrupt.name(), context.clock().wallMillis(), null);
                         }
                     });
             if (!isInstalled.getAsBoolean()) {
@@ -161,12 +161,6 @@ public final class Repair {
             LOG.error("the repaired store is in use, but the corrupt one could not be moved away or deleted", e);
         }
         return new Result(true, lostKeys[0], data.root().resolve(report).toString());
-    }
-
-    /** The number of keys without those of slots that another node has taken over. */
-    private static long ownKeys(AppliedState state) {
-        return state.allKeys()
-                - state.imports().lost().stream().mapToLong(state::keysOf).sum();
     }
 
     /** Cancels a repair in progress and waits for it to end. */

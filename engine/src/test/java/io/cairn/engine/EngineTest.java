@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.entry.EntrySink;
@@ -250,7 +251,7 @@ class EngineTest {
             engine.follow();
             Staging staging = engine.stage("b".repeat(40), 0);
             staging.sink().string(0, "k".getBytes(US_ASCII), -1, "v".getBytes(US_ASCII));
-            assertTrue(engine.install(staging, null, () -> true));
+            assertTrue(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             engine.promote();
             run(engine, 0, "SET", "more", "1");
         }
@@ -305,7 +306,7 @@ class EngineTest {
             Staging staging = engine.stage(id, 5000);
             staging.sink().string(1, "new".getBytes(US_ASCII), 3_000_000, "v".getBytes(US_ASCII));
             staging.complete(1);
-            assertTrue(engine.install(staging, null, () -> true));
+            assertTrue(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(id, engine.identity().id());
             assertEquals(5000, engine.offset());
             assertEquals(Map.of("1:new", "v@3000000"), contents(engine));
@@ -330,7 +331,7 @@ class EngineTest {
             assertFalse(modified.get());
             Staging staging = engine.stage("b".repeat(40), 5000);
             staging.sink().string(0, "k".getBytes(US_ASCII), -1, "2".getBytes(US_ASCII));
-            assertTrue(engine.install(staging, null, () -> true));
+            assertTrue(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertTrue(modified.get(), "a transaction that follows would be run on another value than was read");
         }
     }
@@ -371,7 +372,7 @@ class EngineTest {
             WalIdentity promoted = engine.identity();
             run(engine, 0, "SET", "acknowledged", "2");
 
-            assertFalse(engine.install(staging, null, engine::isReplica));
+            assertFalse(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, engine::isReplica));
             assertFalse(engine.adopt(WalIdentity.of("c".repeat(40)), engine::isReplica));
             assertEquals(promoted, engine.identity());
             assertEquals(Map.of("0:own", "1@-1", "0:acknowledged", "2@-1"), contents(engine));

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -130,7 +131,7 @@ class InterruptedChangeTest {
         try (Engine engine = open()) {
             Staging staging = engine.stage("b".repeat(40), 500);
             staging.sink().string(0, "key".getBytes(StandardCharsets.US_ASCII), -1, new byte[3]);
-            assertFalse(engine.install(staging, null, () -> false));
+            assertFalse(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> false));
             staging.close();
             assertEquals(0, engine.keyspace().state().keys(0));
             assertEquals(0, engine.offset());

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -45,7 +46,7 @@ class KeyFilterRollbackTest {
         try (Engine engine = open()) {
             assertEquals(List.of("lost"), passingKeys(engine));
             engine.follow();
-            assertTrue(engine.rewind(common, () -> true));
+            assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(List.of("kept", "replayed"), passingKeys(engine));
         }
     }

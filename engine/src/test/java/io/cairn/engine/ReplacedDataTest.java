@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -12,15 +13,19 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
 import io.cairn.engine.recovery.SnapshotSource;
+import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -52,15 +57,15 @@ class ReplacedDataTest {
         return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.at(step));
     }
 
-    /** Opens a replica that has two keys and has been in a quorum group. */
-    private Engine member(boolean memory) throws IOException {
+    /** Opens a replica that has two keys. */
+    private Engine replica(boolean memory) throws IOException {
         Engine engine = open(data(), memory);
         CommittableBatch batch = new CommittableBatch(engine.context(), true);
         commands.run(batch, NOW, 0, "SET", "a", "1");
         commands.run(batch, NOW, 0, "SET", "b", "2");
         batch.commit();
         engine.follow();
-        Files.createFile(data().resolve("quorum"));
+
         return engine;
     }
 
@@ -73,7 +78,12 @@ class ReplacedDataTest {
     }
 
     private static void resync(Engine engine, WalIdentity primary, long offset, int keys) throws IOException {
-        assertTrue(engine.install(snapshot(engine, primary.id(), offset, keys), primary, () -> true));
+        resync(engine, primary, offset, keys, Discarded.UNACKNOWLEDGED);
+    }
+
+    private static void resync(Engine engine, WalIdentity primary, long offset, int keys, Discarded discarded)
+            throws IOException {
+        assertTrue(engine.install(snapshot(engine, primary.id(), offset, keys), primary, discarded, () -> true));
     }
 
     private static List<Path> replaced(Path directory) throws IOException {
@@ -95,7 +105,7 @@ class ReplacedDataTest {
     @ValueSource(booleans = {false, true})
     void oldDataIsCurrentOrKeptAfterACrashAtAnyStep(boolean memory) throws IOException {
         Map<Step, Path> crashes = new EnumMap<>(Step.class);
-        try (Engine engine = member(memory)) {
+        try (Engine engine = replica(memory)) {
             Staging staging = snapshot(engine, OTHER, 5000, 1);
             observer = step -> {
                 if (List.of(Step.BEFORE_CURRENT, Step.AFTER_CURRENT, Step.BEFORE_DELETE)
@@ -108,7 +118,7 @@ class ReplacedDataTest {
                     }
                 }
             };
-            assertTrue(engine.install(staging, WalIdentity.of(OTHER), () -> true));
+            assertTrue(engine.install(staging, WalIdentity.of(OTHER), Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             observer = StepObserver.NONE;
             assertTrue(Files.isDirectory(data().resolve("replaced/20231114T221320Z-gen-000001/gen-000001")));
         }
@@ -122,14 +132,17 @@ class ReplacedDataTest {
     }
 
     @Test
-    void keepsOnlyDataOfAQuorumMemberThatTheSnapshotMayLack() throws IOException {
-        try (Engine engine = member(true)) {
+    void keepsOnlyDataThatTheSnapshotMayLack() throws IOException {
+        try (Engine engine = replica(true)) {
             resync(engine, engine.identity().continuedAs(OTHER, engine.offset()), 5000, 1);
             assertEquals(List.of(), replaced(data()), "the snapshot continues the data");
 
             AtomicInteger questions = new AtomicInteger();
             assertFalse(engine.install(
-                    snapshot(engine, "c".repeat(40), 1, 1), null, () -> questions.incrementAndGet() == 1));
+                    snapshot(engine, "c".repeat(40), 1, 1),
+                    null,
+                    Discarded.MAYBE_ACKNOWLEDGED,
+                    () -> questions.incrementAndGet() == 1));
             assertEquals(List.of(), replaced(data()), "the resync was cancelled at the last moment");
 
             resync(engine, engine.identity(), 4000, 0);
@@ -138,19 +151,16 @@ class ReplacedDataTest {
             resync(engine, WalIdentity.of("d".repeat(40)), 6000, 1);
             assertEquals(1, replaced(data()).size(), "the data was empty");
 
-            Files.delete(data().resolve("quorum"));
             resync(engine, WalIdentity.of("e".repeat(40)), 7000, 1);
-            assertEquals(1, replaced(data()).size(), "the node replicates asynchronously");
-
-            engine.context().committed().require(1);
+            assertEquals(2, replaced(data()).size(), "the histories are unrelated");
             resync(engine, engine.identity().continuedAs("f".repeat(40), 6999), 8000, 1);
-            assertEquals(2, replaced(data()).size(), "the histories diverge before the end of the data");
+            assertEquals(3, replaced(data()).size(), "the histories diverge before the end of the data");
         }
     }
 
     @Test
     void removesTheOldestDataAfterTheRetentionOrForSpace() throws IOException {
-        try (Engine engine = member(true)) {
+        try (Engine engine = replica(true)) {
             resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1);
             resync(engine, WalIdentity.of("c".repeat(40)), 5000, 1);
             resync(engine, WalIdentity.of("d".repeat(40)), 5000, 1);
@@ -190,9 +200,79 @@ class ReplacedDataTest {
     }
 
     @Test
+    void laterEmptierCopiesNeverDisplaceAFullerOne() throws IOException {
+        try (Engine engine = replica(true)) {
+            int[] sizes = {50, 40, 1, 3, 1, 4, 1};
+            for (int i = 0; i < sizes.length; i++) {
+                Discarded discarded = i == 2 ? Discarded.UNACKNOWLEDGED : Discarded.MAYBE_ACKNOWLEDGED; // the 40 keys
+                resync(engine, WalIdentity.of(Integer.toString(i).repeat(40)), 5000, sizes[i], discarded);
+                engine.janitor().tick();
+            }
+            assertEquals(List.of(50L, 3L, 4L), keysOfCopies());
+            assertEquals(3, engine.janitor().replacedData().copiesToReview());
+            engine.janitor().replacedData().free(1);
+            engine.janitor().replacedData().free(1);
+            assertEquals(List.of(50L), keysOfCopies());
+        }
+    }
+
+    private List<Long> keysOfCopies() throws IOException {
+        List<Long> counts = new ArrayList<>();
+        for (Path copy : replaced(data())) {
+            counts.add(keys(copy, true));
+        }
+        return counts;
+    }
+
+    @Test
+    void acknowledgedWritesOutliveTheRetentionExceptInACache() throws IOException {
+        try (Engine engine = replica(true)) {
+            resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1, Discarded.MAYBE_ACKNOWLEDGED);
+            ReplacedData retention = engine.janitor().replacedData();
+            assertEquals(1, retention.filesToReview());
+            for (Path path : List.of(onlyCutOffFile(), replaced(data()).get(0))) {
+                Files.setLastModifiedTime(path, FileTime.fromMillis(NOW));
+            }
+            retention.retentionMillis(5000);
+            clock.advance(10_000);
+            engine.janitor().tick();
+            assertEquals(List.of(1L, 0L), List.of(retention.filesToReview(), retention.copiesToReview()));
+
+            retention.isCache(true);
+            engine.janitor().tick();
+            assertEquals(0, retention.bytes());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void writesOfAQuorumNeedAReviewOnlyIfTheyWereCommitted(boolean isCommitted) throws IOException {
+        try (Engine engine = open(data(), true)) {
+            CommittableBatch batch = new CommittableBatch(engine.context(), true);
+            commands.run(batch, NOW, 0, "SET", "a", "1");
+            batch.commit();
+            long common = engine.offset();
+            commands.run(batch, NOW, 0, "SET", "b", "2");
+            batch.commit();
+            byte[] marker = RequestEncoder.encode("PING", Long.toString(isCommitted ? engine.offset() : common));
+            engine.follow();
+            Wal.require(engine.wal()).append(ByteBuffer.wrap(marker), 0, NOW);
+            assertTrue(engine.rewind(common, Discarded.UNACKNOWLEDGED, () -> true));
+            assertEquals(isCommitted ? 1 : 0, engine.janitor().replacedData().filesToReview());
+            assertEquals(!isCommitted, onlyCutOffFile().getFileName().toString().startsWith("uncommitted-"));
+        }
+    }
+
+    private Path onlyCutOffFile() throws IOException {
+        try (Stream<Path> files = Files.list(data().resolve("cut-off"))) {
+            return files.findFirst().orElseThrow();
+        }
+    }
+
+    @Test
     void keepsAnOldCutOffFileForTheRetentionAfterAStart() throws IOException {
         Path cutOff;
-        try (Engine engine = member(true)) {
+        try (Engine engine = replica(true)) {
             resync(engine, engine.identity().continuedAs(OTHER, 0), 5000, 1);
             try (Stream<Path> files = Files.list(data().resolve("cut-off"))) {
                 cutOff = files.findFirst().orElseThrow();
@@ -212,7 +292,7 @@ class ReplacedDataTest {
 
     @Test
     void noticesThatAnOperatorHasRemovedData() throws IOException {
-        try (Engine engine = member(true)) {
+        try (Engine engine = replica(true)) {
             resync(engine, WalIdentity.of(OTHER), 5000, 1);
             engine.janitor().tick();
             assertTrue(engine.janitor().replacedData().bytes() > 0);

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -104,7 +105,7 @@ class RewindTest {
             publish(engine);
             engine.follow();
             String id = engine.identity().id();
-            assertTrue(engine.rewind(common, () -> true));
+            assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(common, engine.offset());
             assertEquals(common, engine.applied());
             assertEquals(id, engine.identity().id());
@@ -174,7 +175,7 @@ class RewindTest {
             run(engine, 0, "DEL", "a");
             long end = engine.offset();
             engine.follow();
-            assertTrue(engine.rewind(common, () -> true));
+            assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(Map.of("0a", "2", "2b", "2"), contents(engine));
             assertEquals(common, engine.offset());
             assertEquals(common, engine.applied());
@@ -203,7 +204,7 @@ class RewindTest {
             long before = engine.offset();
             run(engine, 2, "SET", "b", "3");
             engine.follow();
-            assertTrue(engine.rewind(engine.offset() - 1, () -> true));
+            assertTrue(engine.rewind(engine.offset() - 1, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(before, engine.offset());
             assertEquals(Map.of("0a", "1", "2b", "2"), contents(engine));
             assertEquals(2, Wal.require(engine.wal()).streamDbAt(before));
@@ -218,7 +219,7 @@ class RewindTest {
             run(engine, 0, "SET", "a", "2");
             engine.follow();
             engine.active().maintainRollbackPoints(false);
-            assertFalse(engine.rewind(common, () -> true));
+            assertFalse(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             assertEquals(Map.of("0a", "2"), contents(engine));
             assertEquals(1, cutOff(path).size(), "the new primary's data will take their place");
         }
@@ -233,13 +234,13 @@ class RewindTest {
             publish(engine);
             engine.follow();
             engine.active().maintainRollbackPoints(false);
-            assertTrue(engine.rewind(common, () -> true));
+            assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             engine.promote();
             run(engine, 0, "SET", "b", "of the next history");
             long end = engine.offset();
             run(engine, 0, "SET", "c", "3");
             engine.follow();
-            assertFalse(engine.rewind(end, () -> true));
+            assertFalse(engine.rewind(end, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
         }
     }
 
@@ -272,8 +273,8 @@ class RewindTest {
             publish(engine);
             engine.follow();
             watched[0] = true;
-            assertTrue(engine.rewind(silent, () -> true));
-            assertTrue(engine.rewind(common, () -> true));
+            assertTrue(engine.rewind(silent, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
+            assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             watched[0] = false;
         }
         assertEquals(6, copies.size(), copies.toString());
@@ -286,7 +287,7 @@ class RewindTest {
                     engine.promote();
                     publish(engine);
                     engine.follow();
-                    assertTrue(engine.rewind(common, () -> true), copy.toString());
+                    assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true), copy.toString());
                 }
                 assertEquals(Map.of("0a", "2"), contents(engine), copy.toString());
                 assertEquals(1, cutOff(copy).size(), "each write once " + copy);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
@@ -152,7 +153,9 @@ class StorageReopenerTest {
                 faults.add(Step.BEFORE_CURRENT);
             }
             assertThrows(
-                    StorageException.class, () -> engine.install(engine.stage("b".repeat(40), 500), null, () -> true));
+                    StorageException.class,
+                    () -> engine.install(
+                            engine.stage("b".repeat(40), 500), null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             engine.renew();
             assertWritable(engine, Map.of("0:logged", "2"));
         }
@@ -171,7 +174,9 @@ class StorageReopenerTest {
             batch.commit();
             engine.follow();
             faults.add(Step.AFTER_CUT);
-            assertThrows(StorageException.class, () -> engine.rewind(commonOffset, () -> true));
+            assertThrows(
+                    StorageException.class,
+                    () -> engine.rewind(commonOffset, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             engine.renew();
             assertEquals(commonOffset, engine.offset());
             engine.promote();

@@ -8,6 +8,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.primary.ApplyThrottle;
 import io.cairn.replication.primary.PsyncAdmission;
+import io.cairn.replication.primary.RefusingReplicas;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Address;
@@ -20,6 +21,8 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.replication.replica.CatchUp;
+import io.cairn.replication.replica.DataSetGuard;
+import io.cairn.replication.replica.Intent;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.PromotionGuard;
@@ -73,6 +76,7 @@ public final class Replication {
     private final ApplyLag applyLag = new ApplyLag();
     private final LinkOutage outage = new LinkOutage();
     private final ApplyThrottle throttle = new ApplyThrottle();
+    private final RefusingReplicas refusing;
     private volatile @Nullable ReplicaLink link;
     private volatile @Nullable TailFetch fetch;
     private volatile boolean isStandby;
@@ -110,6 +114,7 @@ public final class Replication {
         this.catchUp = new CatchUp(engine);
         this.promotion = new PromotionGuard(engine);
         this.isManaged = isManaged;
+        this.refusing = new RefusingReplicas(engine.clock());
         feeds.reportTo(leader);
         feeds.relayOffset(catchUp::primaryOffset);
         engine.context().admission().typeCheck(type -> feeds.refusal(type, voter));
@@ -196,6 +201,11 @@ public final class Replication {
         return feeds;
     }
 
+    /** The replicas that refuse this node as their primary. */
+    public RefusingReplicas refusing() {
+        return refusing;
+    }
+
     /** Admits new replicas to {@link #feeds}. */
     public PsyncAdmission psync() {
         return psync;
@@ -250,9 +260,24 @@ public final class Replication {
     public boolean isLastResort() {
         long limitMillis = settings.get().maxApplyLagMillis();
         return hasPoorStorage()
+                || refusesData()
                 || (limitMillis > 0
                         && promotionMillis() > limitMillis
                         && voter.report().isSynchronous());
+    }
+
+    /** Whether this replica has other data than its primary. If another replica follows that, this one has the wrong data. */
+    public boolean refusesData() {
+        ReplicaLink current = link;
+        return current != null && current.refusesData();
+    }
+
+    /** Whether this is an empty replica that cannot tell yet which keys exist. */
+    public boolean lacksData() {
+        ReplicaLink current = link;
+        return current != null
+                && current.awaitsData()
+                && engine.keyspace().state().allKeys() == 0;
     }
 
     /** Whether this node has a corrupt data file, or its storage would not take the writes of a primary. */
@@ -288,11 +313,21 @@ public final class Replication {
     }
 
     /**
-     * Implements REPLICAOF host port. Returns false if that node is already the primary, unless the {@link PromotionGuard} refuses it, its last snapshot was
-     * rejected or its full resyncs keep failing. Requests a full resync if the stream contained a command that cannot be applied here, or one that
-     * failed and was skipped, or if a data file is corrupt.
+     * Implements REPLICAOF host port. Returns false if that node is already the primary, unless this node refuses it, its
+     * last snapshot was rejected or its full resyncs keep failing. Requests a full resync if the stream contained a command
+     * that cannot be applied here, or one that failed and was skipped, or if a data file is corrupt.
      */
     public boolean follow(String host, int port) {
+        return follow(host, port, Intent.CHOSEN);
+    }
+
+    /** Like {@link #follow}, for the primary that this node has had before, at a new address or after a restart. */
+    public void reconnect(String host, int port) {
+        ReplicaLink current = link;
+        follow(host, port, current == null ? Intent.CONFIGURED : current.intent());
+    }
+
+    private boolean follow(String host, int port, Intent intent) {
         ReplicaLink current = link;
         boolean forceFullResync = engine.applier().stopped() != null
                 || engine.keyspace().divergence().first() != null
@@ -301,16 +336,24 @@ public final class Replication {
                 && current != null
                 && current.isTo(host, port)
                 && !current.isBackingOff()
+                && !current.refusesData()
                 && !promotion.isGuarded()) {
+            if (intent == Intent.CHOSEN) {
+                current.choose();
+            }
             return false;
         }
-        begin(host, port, forceFullResync, next -> promotion.demoted(host, port));
+        begin(host, port, intent, forceFullResync, next -> promotion.demoted(host, port));
         return true;
     }
 
     /** Records the primary during startup. {@link #resume} connects to it once the data is loaded. */
     public void expect(String host, int port) {
-        link = new ReplicaLink(host, port, false, context, voter, catchUp, promotion, feeds::dropAll);
+        link = newLink(host, port, Intent.CONFIGURED, false);
+    }
+
+    private ReplicaLink newLink(String host, int port, Intent intent, boolean forceFullResync) {
+        return new ReplicaLink(host, port, intent, forceFullResync, context, voter, catchUp, promotion, feeds::dropAll);
     }
 
     /** Leaves a starting node a replica without a primary, until it follows one or is promoted. */
@@ -328,8 +371,8 @@ public final class Replication {
     }
 
     /** Resumes replication after a restart. It does not force a full resync, so an unappliable stream stays halted. */
-    public void resume(String host, int port) {
-        begin(host, port, false, next -> {
+    public void resume(String host, int port, Intent intent) {
+        begin(host, port, intent, false, next -> {
             next.resume();
             Report own = voter.report();
             if (isManaged.getAsBoolean() || (own.isSynchronous() && own.isMember())) {
@@ -342,19 +385,18 @@ public final class Replication {
 
     /** Becomes a replica of one of this node's replicas, which is first asked to take over; see {@link Failover}. */
     void handOver(String host, int port, TakeOverListener successor) {
-        begin(host, port, false, next -> {
+        begin(host, port, Intent.CHOSEN, false, next -> {
             promotion.demoted(host, port);
             next.askToTakeOver(successor);
         });
     }
 
-    private void begin(String host, int port, boolean forceFullResync, Consumer<ReplicaLink> prepare) {
+    private void begin(String host, int port, Intent intent, boolean forceFullResync, Consumer<ReplicaLink> prepare) {
         engine.context().exclusively(() -> {
             leader.stop();
             stopLink();
             engine.follow();
-            ReplicaLink next =
-                    new ReplicaLink(host, port, forceFullResync, context, voter, catchUp, promotion, feeds::dropAll);
+            ReplicaLink next = newLink(host, port, intent, forceFullResync);
             prepare.accept(next);
             link = next;
             LOG.info(
@@ -365,6 +407,7 @@ public final class Replication {
                     engine.offset(),
                     engine.applied());
             feeds.dropAll("this node has a new primary");
+            refusing.clear();
             feeds.waiters().abandon();
             primaryChanged.accept(host, port);
             next.start();
@@ -429,7 +472,7 @@ public final class Replication {
             if (current == null) {
                 promote();
             } else {
-                resume(current.host(), current.port());
+                resume(current.host(), current.port(), Intent.CHOSEN);
             }
         });
     }
@@ -491,6 +534,7 @@ public final class Replication {
         } finally {
             if (!engine.isReplica()) {
                 context.connector().execute(catchUp::reset);
+                context.connector().execute(() -> DataSetGuard.forget(engine));
                 context.connector().execute(this::discardInterruptedResync);
                 if (wasReplica) {
                     feeds.dropAll("this node became a primary");
@@ -504,8 +548,7 @@ public final class Replication {
             if (leader.phase() != Leader.Phase.FETCHING || fetch != null) {
                 return;
             }
-            ReplicaLink toDonor = new ReplicaLink(
-                    address.host(), address.port(), false, context, voter, catchUp, promotion, feeds::dropAll);
+            ReplicaLink toDonor = newLink(address.host(), address.port(), Intent.CHOSEN, false);
             toDonor.fetchFrom(donor);
             fetch = new TailFetch(engine, donor.node(), toDonor);
             engine.follow();
@@ -528,7 +571,7 @@ public final class Replication {
             String refusal = promotionRefusal();
             if (refusal != null) {
                 LOG.error("cannot lead with the fetched writes, becoming a replica reason=\"{}\"", refusal);
-                resume(ended.link().host(), ended.link().port());
+                resume(ended.link().host(), ended.link().port(), Intent.CHOSEN);
                 return;
             }
             long end = engine.offset();
@@ -567,8 +610,7 @@ public final class Replication {
     private void restoreLink() {
         ReplicaLink former = link;
         if (former != null && former.isStopped()) {
-            ReplicaLink next = new ReplicaLink(
-                    former.host(), former.port(), false, context, voter, catchUp, promotion, feeds::dropAll);
+            ReplicaLink next = newLink(former.host(), former.port(), former.intent(), false);
             link = next;
             next.startInPlaceOf(former);
         }

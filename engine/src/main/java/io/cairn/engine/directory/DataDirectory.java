@@ -51,7 +51,7 @@ import org.slf4j.LoggerFactory;
  *   gen-000007/wal.new/  a WAL that is about to replace wal/; wal.old/ is the replaced one
  *   gen-000008/          a new generation that is being filled, see {@link Staging}
  *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
- *   replaced/TIME-gen-000006/  a data directory with a generation that a full resync replaced
+ *   replaced/TIME-gen-000006/  a data directory with a generation that a full resync replaced, see {@link ReplacedNote}
  *   checkpoints/         hard-linked copies of the row store that are being read
  *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
@@ -442,18 +442,17 @@ public final class DataDirectory implements Closeable {
                 line(generation, stage, newestType, dialects).getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns whether the node has ever stored the state of a quorum group here. */
-    public boolean hasQuorumState() {
-        return Files.exists(root.resolve("quorum"));
-    }
-
     /**
      * Durably records that the current generation is to be kept once another one has replaced it. The record is the
-     * data directory that will receive the generation, with only its CURRENT file.
+     * data directory that will receive the generation, with only its CURRENT file and the note, if there is one.
      */
-    public synchronized void announceReplaced(String generation, long wallMillis) throws IOException {
+    public synchronized void announceReplaced(String generation, long wallMillis, @Nullable ReplacedNote note)
+            throws IOException {
         String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
         Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
+        if (note != null) {
+            note.writeTo(target);
+        }
         unlocked(target).file(CURRENT).write(line(generation, Stage.REPLICA, newestType, dialects));
         LocalFiles.sync(root.resolve(REPLACED));
         LocalFiles.sync(root);

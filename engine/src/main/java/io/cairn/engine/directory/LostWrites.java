@@ -28,8 +28,11 @@ import org.slf4j.LoggerFactory;
  * Saves the writes that a former primary must discard because the new primary never received them.
  *
  * <p>The file holds commands in RESP, including {@code SELECT}, so {@code redis-cli --pipe} can execute them. Its name
- * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. The files are
- * retained like all replaced data. No file is created if there are no writes.
+ * gives the range of replication offsets and the replication ID: {@code cut-off/FIRST-LAST-ID.resp}. No file is created
+ * if there are no writes.
+ *
+ * <p>If no client can have seen the writes acknowledged, because too few replicas had them, the name starts with
+ * {@value #UNCOMMITTED}.
  *
  * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the
  * most recent writes, some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
@@ -41,8 +44,10 @@ public final class LostWrites implements WalTail.Changes, Closeable {
     private static final int BUFFER_BYTES = 256 << 10;
     private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
     private static final String UNVERIFIED = "unverified-";
+    private static final String UNCOMMITTED = "uncommitted-";
     private static final String SUFFIX = ".resp";
-    private static final Pattern NAME = Pattern.compile("(?:" + UNVERIFIED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
+    private static final Pattern NAME =
+            Pattern.compile("(?:" + UNVERIFIED + "|" + UNCOMMITTED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
 
     private final DataDirectory data;
     private final Path directory;
@@ -68,6 +73,11 @@ public final class LostWrites implements WalTail.Changes, Closeable {
                             file -> NAME.matcher(file.getFileName().toString()).matches())
                     .toList();
         }
+    }
+
+    /** Returns whether one of the {@link #files} may have writes that a client has seen acknowledged. */
+    public static boolean needsReview(Path file) {
+        return !String.valueOf(file.getFileName()).startsWith(UNCOMMITTED);
     }
 
     /**
@@ -106,8 +116,9 @@ public final class LostWrites implements WalTail.Changes, Closeable {
     }
 
     /** Saves the writes that the WAL holds after {@code position} and returns a summary of that tail. */
-    public static WalTail keep(DataDirectory data, Wal wal, long position, WalIdentity identity) throws IOException {
-        return keep(data, wal, position, identity, "");
+    public static WalTail keep(DataDirectory data, Wal wal, long position, WalIdentity identity, Discarded discarded)
+            throws IOException {
+        return keep(data, wal, position, identity, discarded == Discarded.UNACKNOWLEDGED ? UNCOMMITTED : "");
     }
 
     /**
@@ -118,7 +129,12 @@ public final class LostWrites implements WalTail.Changes, Closeable {
      * @param hasAllIds whether the primary has reported them; otherwise only the id of its snapshot is known
      */
     public static void keepBeforeFullResync(
-            DataDirectory data, Wal wal, AppliedState state, WalIdentity primary, boolean hasAllIds) {
+            DataDirectory data,
+            Wal wal,
+            AppliedState state,
+            WalIdentity primary,
+            boolean hasAllIds,
+            Discarded discarded) {
         WalIdentity own = state.identity();
         long end = wal.end();
         long common = own.commonEnd(primary);
@@ -130,7 +146,7 @@ public final class LostWrites implements WalTail.Changes, Closeable {
                 if (common < wal.start()) {
                     warnDiscarded("those up to offset " + wal.start() + " are no longer in the WAL", own, end);
                 }
-                keep(data, wal, Math.max(common, wal.start()), own, "");
+                keep(data, wal, Math.max(common, wal.start()), own, discarded);
             } else if (!hasAllIds) {
                 warnDiscarded("grant +info to masteruser so that they can be identified", own, end);
                 keep(data, wal, Math.max(end - UNVERIFIED_MAX_BYTES, wal.start()), own, UNVERIFIED);
@@ -168,11 +184,15 @@ public final class LostWrites implements WalTail.Changes, Closeable {
         deleteUnfinished(data.cutOffWrites(), identity, end);
         try (LostWrites writes = new LostWrites(data)) {
             WalTail tail = WalTail.read(wal, position, writes);
-            Path file = writes.publish(prefix, identity.id(), tail.position(), end);
+            // A forced promotion gives up committed writes.
+            boolean isContradicted = prefix.equals(UNCOMMITTED) && tail.hasCommittedWrites();
+            Path file = writes.publish(isContradicted ? "" : prefix, identity.id(), tail.position(), end);
             if (file != null) {
                 LOG.warn(
                         "saved {} commands={} id={} offset={} end={} file={}",
-                        prefix.isEmpty() ? "the writes that the new primary never received" : "the most recent writes",
+                        prefix.equals(UNVERIFIED)
+                                ? "the most recent writes"
+                                : "the writes that the new primary never received",
                         writes.commands,
                         identity.id(),
                         tail.position(),

@@ -2,6 +2,7 @@ package io.cairn.engine.maintenance;
 
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.LostWrites;
+import io.cairn.engine.directory.ReplacedNote;
 import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -14,15 +15,20 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The retention of replaced data: the generations in {@code replaced/} and the files in {@code cut-off/}.
  *
- * <p>Each is removed when its modification time is older than the retention, or earlier, oldest first, when disk space
- * is needed. An operator may move or delete them at any time, so the directories are listed again for every decision. A
- * failure is logged once and does not affect the caller.
+ * <p>Each is removed when its modification time is older than the retention, except for a file that needs a review.
+ * When disk space is needed, or full resyncs have left more than {@value #MAX_COPIES} copies, the least valuable data goes
+ * first: what needs no review, oldest first, then the copy with the fewest keys, and last the files that need a review.
+ * A later copy therefore never displaces a fuller one that needs a review.
+ *
+ * <p>An operator may move or delete them at any time, so the directories are listed again for every decision. A failure
+ * is logged once and does not affect the caller.
  *
  * <p>The age of a file in {@code cut-off/} counts from the start of the process at the earliest. Earlier releases kept
  * these files without an age limit, and they can be the only copy of acknowledged writes.
@@ -32,14 +38,31 @@ import org.slf4j.LoggerFactory;
 public final class ReplacedData {
     private static final Logger LOG = LoggerFactory.getLogger(ReplacedData.class);
 
-    private record Item(Path path, long modifiedMillis, long bytes) {}
+    private static final int MAX_COPIES = 3;
+
+    /** @param note null for a file, and for a copy that no full resync has made */
+    private record Item(
+            Path path,
+            long modifiedMillis,
+            long bytes,
+            boolean isFile,
+            @Nullable ReplacedNote note) {
+        boolean needsReview() {
+            return isFile ? LostWrites.needsReview(path) : note != null && note.needsReview();
+        }
+
+        long value() {
+            return !needsReview() ? -1 : note == null ? Long.MAX_VALUE : note.keys();
+        }
+    }
 
     private final DataDirectory data;
     private final Clock clock;
     private final long startedMillis; // monotonic
     private final Set<Path> failing = new HashSet<>(); // guarded by this
-    private volatile List<Item> oldestFirst = List.of();
+    private volatile List<Item> leastValuableFirst = List.of();
     private volatile long retentionMillis;
+    private volatile boolean isCache;
 
     ReplacedData(DataDirectory data, Clock clock) {
         this.data = data;
@@ -52,27 +75,58 @@ public final class ReplacedData {
         retentionMillis = millis;
     }
 
-    /** Returns the total size as of the last listing, which is at most about a second old. */
-    public long bytes() {
-        return oldestFirst.stream().mapToLong(Item::bytes).sum();
+    /** Declares that the data is a cache, of which nothing needs a review. */
+    public void isCache(boolean dataIsCache) {
+        isCache = dataIsCache;
     }
 
-    /** Removes what is older than the retention. */
+    /** Returns the number of files in {@code cut-off/} that may have acknowledged writes, as of the last listing. */
+    public long filesToReview() {
+        return leastValuableFirst.stream()
+                .filter(item -> item.isFile() && needsReview(item))
+                .count();
+    }
+
+    /** Returns that number for the copies in {@code replaced/}. */
+    public long copiesToReview() {
+        return leastValuableFirst.stream()
+                .filter(item -> !item.isFile() && needsReview(item))
+                .count();
+    }
+
+    private boolean needsReview(Item item) {
+        return !isCache && item.needsReview();
+    }
+
+    /** Lists the directories again, after something has been added. */
+    public synchronized void refresh() {
+        list();
+    }
+
+    /** Returns the total size as of the last listing, which is at most about a second old. */
+    public long bytes() {
+        return leastValuableFirst.stream().mapToLong(Item::bytes).sum();
+    }
+
+    /** Removes what is older than the retention, and the copies beyond their limit. */
     synchronized void expire() {
         long retention = retentionMillis;
         for (Item item : list()) {
-            if (retention > 0 && ageMillis(item) >= retention) {
+            if (retention > 0 && ageMillis(item) >= retention && !(item.isFile() && needsReview(item))) {
                 remove(item, "retention");
             }
         }
+        List<Item> copies =
+                leastValuableFirst.stream().filter(item -> item.note() != null).toList();
+        copies.subList(0, Math.max(0, copies.size() - MAX_COPIES)).forEach(item -> remove(item, "too_many"));
     }
 
     private long ageMillis(Item item) {
         long age = clock.wallMillis() - item.modifiedMillis();
-        return Files.isDirectory(item.path()) ? age : Math.min(age, clock.monotonicMillis() - startedMillis);
+        return item.isFile() ? Math.min(age, clock.monotonicMillis() - startedMillis) : age;
     }
 
-    /** Removes the oldest data until {@code bytes} have been freed or nothing is left. */
+    /** Removes the least valuable data until {@code bytes} have been freed or nothing is left. */
     public void free(long bytes) {
         if (bytes <= 0) {
             return;
@@ -98,19 +152,21 @@ public final class ReplacedData {
                     LOG.debug("replaced data was removed while it was being listed path={}", path);
                 }
             }
-            items.sort(Comparator.comparingLong(Item::modifiedMillis).thenComparing(Item::path));
-            oldestFirst = List.copyOf(items);
+            items.sort(Comparator.comparingLong(Item::value)
+                    .thenComparingLong(Item::modifiedMillis)
+                    .thenComparing(Item::path));
+            leastValuableFirst = List.copyOf(items);
             failing.remove(data.root());
         } catch (IOException | UncheckedIOException e) {
             failed(data.root(), e);
         }
-        return oldestFirst;
+        return leastValuableFirst;
     }
 
     /** Measures a directory only when it is new or has been modified. */
     private Item item(Path path) throws IOException {
         long modifiedMillis = Files.getLastModifiedTime(path).toMillis();
-        for (Item known : oldestFirst) {
+        for (Item known : leastValuableFirst) {
             if (known.modifiedMillis() == modifiedMillis && known.path().equals(path)) {
                 return known;
             }
@@ -119,7 +175,8 @@ public final class ReplacedData {
             long bytes = files.filter(Files::isRegularFile)
                     .mapToLong(file -> file.toFile().length())
                     .sum();
-            return new Item(path, modifiedMillis, bytes);
+            boolean isFile = !Files.isDirectory(path);
+            return new Item(path, modifiedMillis, bytes, isFile, isFile ? null : ReplacedNote.of(path));
         }
     }
 
@@ -136,7 +193,8 @@ public final class ReplacedData {
         }
         LOG.warn("removed replaced data path={} bytes={} reason={}", item.path(), item.bytes(), reason);
         failing.remove(item.path());
-        oldestFirst = oldestFirst.stream().filter(other -> !other.equals(item)).toList();
+        leastValuableFirst =
+                leastValuableFirst.stream().filter(other -> !other.equals(item)).toList();
         return true;
     }
 

@@ -93,8 +93,8 @@ public final class UnconfirmedTail implements CommittedOffset.Tail {
         return committed;
     }
 
-    /** Returns the offset in a PING that ends at {@code end}, or 0 if it has none. */
-    private static long offsetIn(byte[][] ping, long end) {
+    /** Returns the offset in a marker that ends at {@code end}, or 0 for any other command. */
+    static long offsetIn(byte[][] ping, long end) {
         String text = isMarker(ping) ? new String(ping[1], StandardCharsets.US_ASCII) : "";
         long offset = text.matches("[0-9]{1,18}") ? Long.parseLong(text) : 0;
         return offset < end ? offset : 0;

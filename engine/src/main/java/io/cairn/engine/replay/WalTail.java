@@ -14,8 +14,9 @@ import java.util.List;
  * @param position the last atomic unit boundary at or before the requested position
  * @param db the database that the stream has selected there, or -1 for none
  * @param unchangedTo the offset up to which the tail changes no data
+ * @param hasCommittedWrites whether the tail records that replicas have confirmed one of its writes
  */
-public record WalTail(long position, int db, long unchangedTo) {
+public record WalTail(long position, int db, long unchangedTo, boolean hasCommittedWrites) {
     /** Receives the clients' writes in WAL order. */
     public interface Changes {
         /** Receives the commands of one atomic unit, each with its database. */
@@ -36,6 +37,7 @@ public record WalTail(long position, int db, long unchangedTo) {
         int dbReached = stream.db();
         boolean isChanged = false;
         long unchangedTo = -1;
+        long committed = 0;
         long unitStart = reached;
         List<Change> unit = new ArrayList<>();
         try (WalCommands commands = WalCommands.of(wal.reader(reached))) {
@@ -46,6 +48,7 @@ public record WalTail(long position, int db, long unchangedTo) {
                         unit.add(new Change(stream.db(), args));
                     }
                 }
+                committed = Math.max(committed, UnconfirmedTail.offsetIn(args, commands.position()));
                 if (stream.isWithinUnit()) {
                     continue;
                 }
@@ -62,7 +65,11 @@ public record WalTail(long position, int db, long unchangedTo) {
                 unit.clear();
                 unitStart = commands.position();
             }
-            return new WalTail(reached, dbReached, unchangedTo < 0 ? commands.position() : unchangedTo);
+            return new WalTail(
+                    reached,
+                    dbReached,
+                    unchangedTo < 0 ? commands.position() : unchangedTo,
+                    unchangedTo >= 0 && committed > unchangedTo);
         }
     }
 }

@@ -263,7 +263,7 @@ class ImageTest {
             engine.follow();
             try (Staging staging = engine.stage("a".repeat(40), 0)) {
                 staging.sink().string(0, "precious".getBytes(US_ASCII), -1, "1".getBytes(US_ASCII));
-                assertTrue(engine.install(staging, null, () -> true));
+                assertTrue(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             }
         }
         Path image = data().resolve("gen-000002").resolve("image");

@@ -13,6 +13,7 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.Limits;
@@ -542,7 +543,7 @@ class ApplierTest {
             applyAll(engine);
             try (Staging staging = engine.stage("e".repeat(40), 5_000)) {
                 staging.sink().string(0, "new".getBytes(US_ASCII), -1, "1".getBytes(US_ASCII));
-                assertTrue(engine.install(staging, null, () -> true));
+                assertTrue(engine.install(staging, null, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
             }
             assertNull(engine.applier().stopped());
             intake(engine).append(bytes(SET_A), 0);

@@ -114,6 +114,15 @@ public final class Capabilities {
      */
     public static final String LARGE_WRITES = "large-writes";
 
+    /**
+     * The replica wants the primary's {@link io.cairn.engine.directory.DataSetId}. If that is known, the primary appends this
+     * word and the ID to its reply to {@link #FORMER_IDS}, after the {@link #JSON_DIALECTS}.
+     */
+    public static final String DATA_SET = "data-set=";
+
+    /** The replica is about to disconnect, because following this primary would replace its data. */
+    public static final String REFUSES = "refuses-data-set";
+
     /** The Valkey version whose snapshots this node can load. */
     public static final String VALKEY_VERSION = "9.0.0";
 

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param skipUnsupportedKeys skip-unsupported-keys: leave out the arrays and module values of a snapshot
  * @param linkTimeoutMillis the silence after which a connection is closed while a prompt answer is due
  * @param requestsFiles repl-full-sync-format: whether this node asks its primary for files instead of RDB data
+ * @param protectsData whether a replica that reconnects refuses a primary that would empty it
  */
 public record ReplicationSettings(
         int listeningPort,
@@ -41,7 +42,8 @@ public record ReplicationSettings(
         long fullSyncRetentionMillis,
         boolean skipUnsupportedKeys,
         long linkTimeoutMillis,
-        boolean requestsFiles) {
+        boolean requestsFiles,
+        boolean protectsData) {
     /** The defaults for a node that listens on the given port. */
     public static ReplicationSettings defaults(int listeningPort) {
         return new ReplicationSettings(
@@ -60,6 +62,7 @@ public record ReplicationSettings(
                 1_800_000,
                 false,
                 60_000,
-                false);
+                false,
+                true);
     }
 }

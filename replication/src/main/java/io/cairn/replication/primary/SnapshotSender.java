@@ -199,9 +199,7 @@ final class SnapshotSender {
     }
 
     RdbHeader header(long wallMillis, long heapBytes) {
-        AppliedState state = checkpoint.state();
-        return new RdbHeader(
-                wallMillis / 1000, heapBytes, new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
+        return new RdbHeader(wallMillis / 1000, heapBytes, RdbOrigin.of(checkpoint));
     }
 
     private void drain(RdbHeader header, SortQuota sort, RdbOutput destination) throws IOException {

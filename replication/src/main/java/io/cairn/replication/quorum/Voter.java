@@ -260,7 +260,7 @@ public final class Voter {
     }
 
     /** Whether another node's WAL has every committed write that this node has. */
-    private static boolean continues(Report other, Report own, Relation relation) {
+    public static boolean continues(Report other, Report own, Relation relation) {
         return other.adopted().equals(own.adopted())
                 ? relation != Relation.DIVERGED && !own.isAheadOf(other)
                 : other.adopted().isAfter(own.adopted());

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.snapshot.rdb.CorruptRdbException;
 import io.cairn.snapshot.rdb.RdbException;
+import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -151,6 +152,12 @@ final class FullResync {
 
     /** Handles +FULLRESYNC. */
     void begin(SnapshotPoint point) throws IOException {
+        PrimaryInfo primary = link.primary();
+        WalIdentity ids = primary.ids();
+        if (primary.dataSet() != null && ids != null && !ids.id().equals(point.id())) {
+            throw new IOException("the primary's history has changed since the handshake, and so may its data set");
+        }
+        link.guard.snapshotBegins(primary, point);
         String positions = link.address() + ",id=" + point.id() + ",offset=" + point.offset() + ",own_id="
                 + engine.identity().id() + ",own_offset=" + engine.offset();
         boolean isRequested = link.policy.needsFullResync();
@@ -158,7 +165,6 @@ final class FullResync {
         if (!downloads.hasPartOf(point)) {
             link.statistics.fullResyncStarted(isRequested, positions);
         }
-        PrimaryInfo primary = link.primary();
         streaming.targetOffset(
                 link.timeout.hasHeartbeats() ? Math.max(primary.offset(), point.offset()) : point.offset());
         awaitSnapshot(point);
@@ -262,23 +268,34 @@ final class FullResync {
 
     private void install(Staging staging, ByteBuffer rest, long keys, long bytes) {
         transfer = null;
+        if (!link.guard.permits(link.primary(), snapshot, keys)) {
+            LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), link.guard.refusal());
+            staging.close();
+            control.disconnect("the snapshot is empty");
+            return;
+        }
+        String dataSet = link.guard.dataSetOf(link.primary(), snapshot, keys);
         link.enter(LinkState.INSTALL, "keys=" + keys + " bytes=" + bytes);
         DualChannel both = dual;
         if (both == null) {
-            replaceKeyspace(staging, rest).run();
+            replaceKeyspace(staging, dataSet, rest).run();
         } else { // this thread must keep reading the stream
             both.snapshotLoaded();
             context.snapshots()
-                    .execute(() -> context.connector().execute(replaceKeyspace(staging, ByteBuffer.allocate(0))));
+                    .execute(() ->
+                            context.connector().execute(replaceKeyspace(staging, dataSet, ByteBuffer.allocate(0))));
         }
     }
 
     /** May run on any thread. Returns what the link thread must do next. */
-    private Runnable replaceKeyspace(Staging staging, ByteBuffer rest) {
+    private Runnable replaceKeyspace(Staging staging, @Nullable String dataSet, ByteBuffer rest) {
         try {
+            staging.dataSet(dataSet);
             link.quorum.beforeInstall(snapshot.offset());
             historyChanged.accept("keyspace replaced by a full resynchronization");
-            return engine.install(staging, link.primary().ids(), link::isFollowed) ? () -> installed(rest) : () -> {};
+            return engine.install(staging, link.primary().ids(), link.discarded(), link::isFollowed)
+                    ? () -> installed(rest)
+                    : () -> {};
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("cannot install the snapshot primary={}", link.address(), e);
             staging.close();
@@ -291,6 +308,7 @@ final class FullResync {
 
     private void installed(ByteBuffer rest) {
         link.statistics.fullResyncCompleted();
+        link.guard.synced();
         if (link.channel() == null) {
             link.policy.snapshotInstalled();
             link.backoff.reset();

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.replication.peer.Capabilities;
@@ -51,6 +52,7 @@ final class Handshake {
         MODULES,
         QUORUM,
         HEARTBEATS,
+        RUN_ID,
         INFO
     }
 
@@ -75,6 +77,9 @@ final class Handshake {
     private boolean offersSecondConnection;
     private List<String> messageCapabilities = List.of();
     private long primaryOffset;
+    private boolean asksForRunId;
+    private @Nullable String runId;
+    private @Nullable String dataSet;
 
     /**
      * @param own this node's replication ids
@@ -161,6 +166,26 @@ final class Handshake {
         messageCapabilities = capabilities;
     }
 
+    /** Also asks for the primary's run ID. */
+    void askForRunId() {
+        asksForRunId = true;
+    }
+
+    /** What the primary has reported in a handshake that began at the given monotonic time. */
+    PrimaryInfo primary(long beganMillis) {
+        PrimaryHistory known = primary;
+        return new PrimaryInfo(
+                primaryIds(),
+                primaryOffset,
+                known == null ? 0 : known.start(),
+                dataSet,
+                runId,
+                dialects,
+                isWithCairn(),
+                isWithValkey(),
+                beganMillis);
+    }
+
     /** Whether the primary is a Cairn node of any release. */
     boolean isWithCairn() {
         return reply != null || reportedIds != null;
@@ -196,8 +221,10 @@ final class Handshake {
             }
             case REPLCONF -> { // an error means that the primary does not know the option
                 if (line.startsWith("+OK ")) {
-                    reportedIds = PrimaryHistory.ids(PrimaryDialects.ids(line));
-                    dialects = PrimaryDialects.ofCairn(line);
+                    String[] parts = line.split(" " + Capabilities.DATA_SET, 2);
+                    reportedIds = PrimaryHistory.ids(PrimaryDialects.ids(parts[0]));
+                    dialects = PrimaryDialects.ofCairn(parts[0]);
+                    dataSet = parts.length > 1 ? DataSetId.parse(parts[1]) : null;
                 }
             }
             case VERSION -> acceptsVersion = !error;
@@ -207,6 +234,7 @@ final class Handshake {
                 answersHeartbeats = line.startsWith("+" + Capabilities.HEARTBEAT);
                 primaryOffset = answersHeartbeats ? offsetOf(line.substring(line.indexOf(' ') + 1)) : 0;
             }
+            case RUN_ID -> runId = DataSetId.parse(PrimaryHistory.field(line, "run_id:"));
             case INFO -> { // an error means that this user may not run INFO
                 if (!answersHeartbeats) {
                     primaryOffset = offsetOf(PrimaryHistory.field(line, "master_repl_offset:"));
@@ -320,6 +348,8 @@ final class Handshake {
                 "capa",
                 Capabilities.JSON_DIALECTS,
                 "capa",
+                Capabilities.DATA_SET,
+                "capa",
                 Capabilities.FORMER_IDS);
         if (settings.backupFollower()) {
             replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
@@ -330,6 +360,10 @@ final class Handshake {
                     ids.stream()
                             .flatMap(each -> Stream.of("capa", Capabilities.ID + each))
                             .toArray(String[]::new));
+        }
+        if (asksForRunId) {
+            awaited.add(Step.RUN_ID);
+            messages.add(command("INFO", "server"));
         }
         awaited.add(Step.INFO);
         messages.add(command("INFO", "replication"));

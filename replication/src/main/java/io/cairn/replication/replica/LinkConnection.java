@@ -1,9 +1,11 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Voter;
+import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +26,7 @@ final class LinkConnection {
     final LinkInput input = new LinkInput();
     final LinkStatistics statistics;
     final LinkQuorum quorum;
+    final DataSetGuard guard;
     final LinkTimeout timeout;
     final Backoff backoff;
     final ResyncPolicy policy;
@@ -38,13 +41,14 @@ final class LinkConnection {
     private int attempt;
     private PrimaryInfo primary = PrimaryInfo.UNKNOWN;
 
-    LinkConnection(String host, int port, boolean forceFullResync, LinkContext context, Voter voter) {
+    LinkConnection(String host, int port, Intent intent, boolean forceFullResync, LinkContext context, Voter voter) {
         this.host = host;
         this.port = port;
         this.engine = context.engine();
         this.clock = context.clock();
         this.statistics = new LinkStatistics(clock.monotonicMillis());
         this.quorum = new LinkQuorum(engine, voter, host, port);
+        this.guard = new DataSetGuard(context, host, port, intent);
         this.timeout = new LinkTimeout(context.settings());
         this.backoff = new Backoff(context.random());
         this.policy = new ResyncPolicy(forceFullResync);
@@ -146,5 +150,21 @@ final class LinkConnection {
 
     void primary(PrimaryInfo reported) {
         primary = reported;
+    }
+
+    /**
+     * What a rollback or a full resync from the primary would discard. The failover protocol vouches for a primary of this
+     * node's group. A replica that has been away for longer than its primary retains the WAL can prove nothing, but the
+     * same data set has then moved on by more than that WAL.
+     */
+    Discarded discarded() {
+        WalIdentity ids = primary.ids();
+        String dataSet = engine.dataSet();
+        boolean wasAway = dataSet != null
+                && dataSet.equals(primary.dataSet())
+                && ids != null
+                && engine.identity().commonEnd(ids) < 0
+                && primary.backlogStart() > engine.offset() + 1;
+        return wasAway || quorum.isSuccessor() ? Discarded.UNACKNOWLEDGED : Discarded.MAYBE_ACKNOWLEDGED;
     }
 }

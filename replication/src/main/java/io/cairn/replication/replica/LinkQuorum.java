@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
  * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
- * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #refusal}, {@link #isRemoved},
+ * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #isSuccessor}, {@link #refusal}, {@link #isRemoved},
  * {@link #isDirect}, {@link #isExpectedToCount} and {@link #counts}.
  */
 final class LinkQuorum {
@@ -40,6 +40,7 @@ final class LinkQuorum {
             isHome; // whether the address is that of this node's primary, as opposed to one that it was just given
     private boolean isDisplaced; // whether the primary of another group answered there
     private long confirmed;
+    private volatile boolean isSuccessor;
     private long probe; // received on this connection and not yet echoed, or 0
 
     LinkQuorum(Engine engine, Voter voter, String host, int port) {
@@ -62,6 +63,16 @@ final class LinkQuorum {
     @Nullable
     Report source() {
         return source;
+    }
+
+    /** Whether the failover protocol shows that the node which this link follows has all committed writes of this one. */
+    boolean isSuccessor() {
+        return isSuccessor;
+    }
+
+    /** Whether this node is in a group whose writes wait for replicas. */
+    boolean isSynchronous() {
+        return voter.report().isSynchronous();
     }
 
     /** Why the last handshake ended in a refusal, or null if it did not. */
@@ -124,6 +135,7 @@ final class LinkQuorum {
     /** Decides what to do after the handshake. */
     Voter.Decision meet(@Nullable QuorumHello reply, Voter.Relation relation) {
         Report other = reply == null ? null : reply.report();
+        Report own = voter.report();
         Voter.Decision decision;
         if (donor == null) {
             decision = voter.meet(address, reply, relation);
@@ -133,6 +145,11 @@ final class LinkQuorum {
         }
         role = reply == null ? null : reply.role();
         source = decision == Voter.Decision.FOLLOW ? other : null;
+        isSuccessor = decision == Voter.Decision.FOLLOW
+                && own.isSynchronous()
+                && other != null
+                && Objects.equals(other.group(), own.group())
+                && Voter.continues(other, own, relation);
         refusal = decision == Voter.Decision.REFUSE ? refusal(reply) : null;
         boolean wasDisplaced = isDisplaced;
         isHome |= decision == Voter.Decision.FOLLOW;

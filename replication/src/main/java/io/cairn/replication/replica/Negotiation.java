@@ -71,6 +71,9 @@ final class Negotiation {
         if (fullResync.wantsSecondConnection() && !takeOver.isPending()) {
             begun.offerSecondConnection();
         }
+        if (link.guard.needsRunId()) {
+            begun.askForRunId();
+        }
         List<String> messages = new ArrayList<>(context.messages().capabilities());
         if (engine.context().settings().usesOldRows(engine.keyspace())) {
             messages.add(Capabilities.OLD_ROWS);
@@ -94,14 +97,15 @@ final class Negotiation {
         current.answered(line).forEach(link::send);
         if (current.isDone()) {
             handshake = null;
-            if (mayFollow(current)) {
-                follow(current);
+            PrimaryInfo primary = current.primary(handshakeMillis);
+            if (mayFollow(current, primary)) {
+                follow(current, primary);
             }
         }
     }
 
-    /** Disconnects unless the last promotion and the failover protocol let this node synchronize. */
-    private boolean mayFollow(Handshake completed) throws IOException {
+    /** Disconnects unless the last promotion, the data set and the failover protocol let this node synchronize. */
+    private boolean mayFollow(Handshake completed, PrimaryInfo primary) throws IOException {
         takeOver.onHello(completed.reply());
         if (takeOver.isPending() || link.isStopped()) {
             return !link.isStopped();
@@ -110,7 +114,15 @@ final class Negotiation {
             refuse(promotion.refusal(link.host, link.port));
             return false;
         }
+        // An emptied primary recovers from the members of its group, so these must meet it first.
+        boolean isInGroup = link.quorum.isSynchronous();
+        if (!isInGroup && refusesData(primary)) {
+            return false;
+        }
         Voter.Decision decision = link.quorum.meet(completed.reply(), completed.relation());
+        if (isInGroup && decision == Voter.Decision.FOLLOW && refusesData(primary)) {
+            return false;
+        }
         switch (decision) {
             case FOLLOW -> {}
             case REPORT -> control.reconnect("the primary needs this node's new report");
@@ -120,20 +132,23 @@ final class Negotiation {
         return decision == Voter.Decision.FOLLOW;
     }
 
+    private boolean refusesData(PrimaryInfo primary) {
+        if (link.guard.permits(primary)) {
+            return false;
+        }
+        link.send(Handshake.command("REPLCONF", "capa", Capabilities.REFUSES));
+        refuse(link.guard.refusal());
+        return true;
+    }
+
     private void refuse(@Nullable String reason) {
         LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), reason);
         control.disconnect("the primary may lack acknowledged writes");
     }
 
-    private void follow(Handshake completed) {
-        PrimaryDialects dialects = completed.dialects();
-        link.primary(new PrimaryInfo(
-                completed.primaryIds(),
-                completed.primaryOffset(),
-                dialects,
-                completed.isWithCairn(),
-                completed.isWithValkey(),
-                handshakeMillis));
+    private void follow(Handshake completed, PrimaryInfo primary) {
+        PrimaryDialects dialects = primary.dialects();
+        link.primary(primary);
         streaming.negotiated(completed);
         if (!link.quorum.isFetching()
                 && dialects.mayDiffer(engine.keyspace().dialects().history(), engine.offset())) {
@@ -155,7 +170,9 @@ final class Negotiation {
         control.disconnect("the primary does not have this node's writes after offset " + commonOffset);
         link.enter(LinkState.REWIND, "offset=" + commonOffset);
         historyChanged.accept("this node is rewinding to offset " + commonOffset);
-        context.snapshots().execute(new RewindTask(context, commonOffset, link::isFollowed, this::rewindFinished));
+        context.snapshots()
+                .execute(new RewindTask(
+                        context, commonOffset, link.discarded(), link::isFollowed, this::rewindFinished));
     }
 
     private void rewindFinished(boolean done) {
@@ -206,6 +223,12 @@ final class Negotiation {
                 return;
             }
             historyChanged.accept("primary continues under id " + primary.id());
+        }
+        String dataSet = link.primary().dataSet();
+        if (dataSet != null) {
+            engine.adoptDataSet(dataSet, link::isFollowed);
+        } else if (!link.primary().isCairn() && engine.dataSet() == null) { // a Cairn primary will name it
+            engine.adoptDataSet(engine.identity().id(), link::isFollowed);
         }
         fullResync.notNeeded();
         streaming.targetOffset(link.primary().offset());

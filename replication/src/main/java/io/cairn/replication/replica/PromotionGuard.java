@@ -3,10 +3,8 @@ package io.cairn.replication.replica;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.replay.LaterWrites;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.files.StateFile;
-import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -121,13 +119,8 @@ public final class PromotionGuard {
     }
 
     /** Whether this node may synchronize with a primary that has reported these IDs, if any, and this offset. */
-    boolean permits(@Nullable WalIdentity ids, long offset) throws IOException {
-        if (!isGuarded || engine.offset() == 0) {
-            return true;
-        }
-        long common = ids == null ? -1 : Math.min(engine.identity().commonEnd(ids), offset);
-        return common >= engine.offset()
-                || (common >= 0 && engine.wal() instanceof Wal wal && !LaterWrites.mayExist(wal, common));
+    boolean permits(@Nullable WalIdentity ids, long offset) {
+        return !isGuarded || engine.offset() == 0 || (ids != null && engine.isContinuedBy(ids, offset));
     }
 
     /** The cause and both remedies while the node is guarded, and otherwise null. */

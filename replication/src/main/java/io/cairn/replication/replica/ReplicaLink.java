@@ -60,6 +60,7 @@ public final class ReplicaLink {
     public ReplicaLink(
             String host,
             int port,
+            Intent intent,
             boolean forceFullResync,
             LinkContext context,
             Voter voter,
@@ -73,7 +74,7 @@ public final class ReplicaLink {
         this.catchUp = catchUp;
         this.promotion = promotion;
         LinkControl control = new Control();
-        this.link = new LinkConnection(host, port, forceFullResync, context, voter);
+        this.link = new LinkConnection(host, port, intent, forceFullResync, context, voter);
         this.streaming = new Streaming(context, link, catchUp, voter);
         this.fullResync = new FullResync(context, link, control, streaming, historyChanged);
         this.negotiation = new Negotiation(context, link, control, streaming, fullResync, promotion, historyChanged);
@@ -179,7 +180,32 @@ public final class ReplicaLink {
     /** Why this node refuses to follow the primary, or null if it does not. */
     public @Nullable String refusal() {
         String afterPromotion = promotion.refusal(link.host, link.port);
-        return afterPromotion == null ? link.quorum.refusal() : afterPromotion;
+        String ofQuorum = link.quorum.refusal();
+        return afterPromotion != null ? afterPromotion : ofQuorum != null ? ofQuorum : link.guard.refusal();
+    }
+
+    /** Whether this node refuses the primary because that has other data, or none. */
+    public boolean refusesData() {
+        return link.guard.refusal() != null;
+    }
+
+    /** Why this link connects to its primary; see {@link DataSetGuard}. */
+    public Intent intent() {
+        return link.guard.intent();
+    }
+
+    /** Whether this node has yet to receive the data of its primary, or is receiving other data. */
+    public boolean awaitsData() {
+        LinkState now = state();
+        return link.guard.awaitsFirstSync() || now == LinkState.TRANSFER || now == LinkState.INSTALL;
+    }
+
+    /**
+     * The monotonic time since which this node may have missed writes. A primary that it refuses has none of its data set,
+     * and Sentinel would not promote a replica whose link has been down for long.
+     */
+    public long downSinceMillis() {
+        return Math.max(link.statistics.downSinceMillis(), link.guard.refusedMillis());
     }
 
     /** Whether the primary refuses this node because its group has removed it. */
@@ -219,6 +245,15 @@ public final class ReplicaLink {
     /** Declares that the primary is the one from before a restart. Must be called before {@link #start}. */
     public void resume() {
         link.quorum.resume();
+    }
+
+    /** Accepts whatever the primary has, unless the link is up. May be called from any thread. */
+    public void choose() {
+        connector.execute(() -> {
+            if (state() != LinkState.CONNECTED) {
+                link.guard.choose();
+            }
+        });
     }
 
     /** Starts connecting. May be called from any thread. */
@@ -324,6 +359,7 @@ public final class ReplicaLink {
         }
         link.backoff.reset();
         promotion.followed();
+        link.guard.synced();
         fullResync.online();
         link.policy.online();
         streaming.open(reason);

@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.directory.Discarded;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -16,7 +17,8 @@ import org.slf4j.LoggerFactory;
  * @param mayProceed whether the link may still modify the keyspace
  * @param done called on the link thread with whether the rewind succeeded
  */
-record RewindTask(LinkContext context, long commonOffset, BooleanSupplier mayProceed, Consumer<Boolean> done)
+record RewindTask(
+        LinkContext context, long commonOffset, Discarded discarded, BooleanSupplier mayProceed, Consumer<Boolean> done)
         implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(RewindTask.class);
 
@@ -24,7 +26,7 @@ record RewindTask(LinkContext context, long commonOffset, BooleanSupplier mayPro
     public void run() {
         boolean rewound = false;
         try {
-            rewound = context.engine().rewind(commonOffset, mayProceed);
+            rewound = context.engine().rewind(commonOffset, discarded, mayProceed);
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("rewind failed, falling back to a full resync offset={}", commonOffset, e);
         } finally {

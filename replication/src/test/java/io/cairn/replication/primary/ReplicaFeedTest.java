@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ReplicaFeedTest {
     private static final long NOW = 1_000_000;
     private static final ReplicationSettings SETTINGS = new ReplicationSettings(
-            1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false, 0, 0, false, 60_000, false);
+            1, null, null, null, 60_000, 10_000, true, 1 << 30, 16, null, false, 0, 0, false, 60_000, false, true);
 
     private final SimpleCommands commands = new SimpleCommands();
 
@@ -307,7 +307,8 @@ class ReplicaFeedTest {
                             0,
                             false,
                             60_000,
-                            false),
+                            false,
+                            true),
                     task -> new Thread(task).start());
             PsyncAdmission psync = new PsyncAdmission(feeds);
             for (long wait = 3_000; wait <= 12_000; wait *= 2) {

@@ -48,7 +48,8 @@ class SharedCheckpointsTest {
             RETENTION_MILLIS,
             false,
             60_000,
-            false);
+            false,
+            true);
 
     private final SimpleCommands commands = new SimpleCommands();
     private final AtomicLong clock = new AtomicLong(1_000_000);

@@ -29,7 +29,8 @@ class SnapshotThrottleTest {
                     0,
                     false,
                     60_000,
-                    false),
+                    false,
+                    true),
             TestClock.following(clock::get));
 
     private long millisToSend(int writes, int bytes) {

@@ -194,13 +194,15 @@ class ChunkDownloadTest {
                         0,
                         false,
                         60_000,
-                        requestsFiles),
+                        requestsFiles,
+                        true),
                 () -> 0,
                 new StreamMessages());
         Voter voter = new Voter(new EngineNode(engine, () -> QuorumSettings.DEFAULTS), VoterState.NONE);
         link = new ReplicaLink(
                 "primary",
                 1,
+                Intent.CHOSEN,
                 false,
                 context,
                 voter,

@@ -82,12 +82,29 @@ class ReplicaLinkTest {
                 commands,
                 SnapshotSource.NONE);
         Supplier<ReplicationSettings> settings = () -> new ReplicationSettings(
-                1, null, null, null, 60_000, 10_000, true, logBytesMax, 16, null, false, 0, 0, false, 2_000, false);
+                1,
+                null,
+                null,
+                null,
+                60_000,
+                10_000,
+                true,
+                logBytesMax,
+                16,
+                null,
+                false,
+                0,
+                0,
+                false,
+                2_000,
+                false,
+                true);
         catchUp = new CatchUp(engine);
         promotion = new PromotionGuard(engine);
         link = new ReplicaLink(
                 "primary",
                 1,
+                Intent.CHOSEN,
                 false,
                 new LinkContext(
                         engine,

@@ -145,7 +145,8 @@ final class SimulatedNode {
                 3_000,
                 false,
                 2_000,
-                false);
+                false,
+                true);
         ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> settings, this::startTask);
         replication = new Replication(
                 engine,
@@ -577,7 +578,8 @@ final class SimulatedNode {
                         hello = hello.withCapability(value);
                     }
                 }
-                reply(hello.formerIds() && !knew ? "+OK " + replication.psync().ids() + "\r\n" : "+OK\r\n");
+                String dataSet = engine.dataSet() == null ? "" : " " + Capabilities.DATA_SET + engine.dataSet();
+                reply(hello.formerIds() && !knew ? "+OK " + replication.psync().ids() + dataSet + "\r\n" : "+OK\r\n");
             } else {
                 feed.onAck(Acknowledgement.parse(args), world.millis());
             }

@@ -250,6 +250,11 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
+    public @Nullable String refusesKeys() {
+        return role.refusesKeys();
+    }
+
+    @Override
     public @Nullable SlotRouter router() {
         return router;
     }

@@ -163,7 +163,13 @@ final class ServerSection {
                     .add("storage_latency_millis", engine.storageWatch().latencyMillis())
                     .add("disk_free_bytes", engine.janitor().usableBytes())
                     .add("disk_least_bytes", engine.janitor().minFreeBytes())
-                    .add("replaced_data_bytes", engine.janitor().replacedData().bytes());
+                    .add("replaced_data_bytes", engine.janitor().replacedData().bytes())
+                    .add(
+                            "replaced_copies_to_review",
+                            engine.janitor().replacedData().copiesToReview())
+                    .add(
+                            "cut_off_files_to_review",
+                            engine.janitor().replacedData().filesToReview());
             Scrubber.Status scrub = engine.janitor().scrubber().status();
             fields.add("corrupt_files", scrub.corruptFiles())
                     .add("corrupt_wal_segments", scrub.corruptSegments())

@@ -1,5 +1,6 @@
 package io.cairn.snapshot.rdb;
 
+import io.cairn.engine.directory.DataSetId;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -49,7 +50,9 @@ public final class RdbFields implements RdbEvents {
         }
         try {
             int db = Integer.parseInt(fields.getOrDefault("repl-stream-db", "-1"));
-            return Optional.of(new RdbOrigin(id, Long.parseLong(offset), db)).filter(origin -> origin.offset() >= 0);
+            return Optional.of(new RdbOrigin(
+                            id, Long.parseLong(offset), db, DataSetId.parse(fields.get(RdbOrigin.DATA_SET_FIELD))))
+                    .filter(origin -> origin.offset() >= 0);
         } catch (NumberFormatException e) {
             return Optional.empty();
         }

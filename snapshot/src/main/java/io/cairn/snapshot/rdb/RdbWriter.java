@@ -130,6 +130,10 @@ public final class RdbWriter implements EntrySink {
             aux("repl-stream-db", Integer.toString(origin.streamDb()));
             aux("repl-id", origin.replicationId());
             aux("repl-offset", Long.toString(origin.offset()));
+            String dataSet = origin.dataSet();
+            if (dataSet != null) {
+                aux(RdbOrigin.DATA_SET_FIELD, dataSet);
+            }
         }
         aux("aof-base", "0");
     }

@@ -19,7 +19,7 @@ class RdbFormatTest {
     void aDumpIsAsDocumented() throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         RdbWriter writer = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.FILE);
-        RdbOrigin origin = new RdbOrigin("8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb", 1000, 0);
+        RdbOrigin origin = new RdbOrigin("8371b4fb1155b71f4a04d3e1bc3e18c4a990aeeb", 1000, 0, null);
         writer.header(new RdbHeader(1_700_000_000L, 1 << 20, origin));
         writer.database(0, 3, 1);
         writer.string(0, Latin1.bytes("greeting"), 1_700_000_060_000L, Latin1.bytes("hello"));

@@ -151,14 +151,14 @@ class RdbWriterTest {
         fields.aux("repl-id", Latin1.bytes(id));
         assertEquals(Optional.empty(), fields.origin());
         fields.aux("repl-offset", Latin1.bytes("12"));
-        assertEquals(Optional.of(new RdbOrigin(id, 12, -1)), fields.origin());
+        assertEquals(Optional.of(new RdbOrigin(id, 12, -1, null)), fields.origin());
         fields.aux("repl-stream-db", Latin1.bytes("garbage"));
         assertEquals(Optional.empty(), fields.origin());
         fields.aux("repl-stream-db", Latin1.bytes("3"));
-        assertEquals(Optional.of(new RdbOrigin(id, 12, 3)), fields.origin());
+        assertEquals(Optional.of(new RdbOrigin(id, 12, 3, null)), fields.origin());
         fields.aux("repl-id", Latin1.bytes("short"));
         assertEquals(Optional.empty(), fields.origin());
-        assertThrows(IllegalArgumentException.class, () -> new RdbOrigin("short", 12, 3));
+        assertThrows(IllegalArgumentException.class, () -> new RdbOrigin("short", 12, 3, null));
     }
 
     @Test

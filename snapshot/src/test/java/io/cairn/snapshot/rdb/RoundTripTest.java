@@ -22,7 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RoundTripTest {
-    private static final RdbOrigin ORIGIN = new RdbOrigin("0123456789abcdef0123456789abcdef01234567", 1L << 40, 2);
+    private static final RdbOrigin ORIGIN =
+            new RdbOrigin("0123456789abcdef0123456789abcdef01234567", 1L << 40, 2, null);
 
     @Seeded(runs = 10, longRuns = 1000)
     void readsWhatItWrote(long seed) throws IOException {

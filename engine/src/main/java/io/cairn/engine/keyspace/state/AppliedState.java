@@ -248,6 +248,11 @@ public final class AppliedState {
         return sum;
     }
 
+    /** Returns the number of keys without those of slots that another node has taken over. */
+    public long ownKeys() {
+        return allKeys() - imports().lost().stream().mapToLong(this::keysOf).sum();
+    }
+
     /** Keys with an expiry in all databases. */
     public long allExpires() {
         CountRows all = rows;

@@ -321,6 +321,10 @@ public final class Directives {
             .aliases("slave-serve-stale-data")
             .shared()
             .doc("Whether a replica serves clients while it is disconnected from its primary.");
+    public static final Directive PROTECT_DATA = REPLICATION
+            .directive(Kind.YES_NO, "replica-protect-data", "yes")
+            .doc(
+                    "Whether a reconnecting replica refuses a primary that is empty or has another data set, and reports the data that it replaces. Set no for a cache.");
     public static final Directive REPLICA_PRIORITY = REPLICATION
             .directive(Kind.INTEGER, "replica-priority", "100")
             .aliases("slave-priority")

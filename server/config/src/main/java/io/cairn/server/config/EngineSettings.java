@@ -297,6 +297,9 @@ public final class EngineSettings {
                         .replacedData()
                         .retentionMillis(TimeUnit.SECONDS.toMillis(Long.parseLong(value))));
         configuration.follow(
+                Directives.PROTECT_DATA,
+                value -> engine.janitor().replacedData().isCache(value.equals("no")));
+        configuration.follow(
                 Directives.RDB_SEARCH_INDEXES, value -> engine.context().exportsIndexes(value.equals("yes")));
         configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
     }

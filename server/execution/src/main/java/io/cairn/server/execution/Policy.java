@@ -34,6 +34,11 @@ public interface Policy {
     @Nullable
     String refusesStale();
 
+    /** Returns the {@code LOADING} error if this replica cannot tell yet which keys exist, otherwise null. */
+    default @Nullable String refusesKeys() {
+        return null;
+    }
+
     /** Returns the error with which a primary that cannot write answers the PING of a Sentinel, otherwise null. */
     default @Nullable String refusesPing(Session session) {
         return null;

@@ -167,6 +167,10 @@ public final class ScriptCalls implements ScriptedCommands {
         if (!entry.is(Flag.STALE) && policy.refusesStale() != null) {
             throw new CommandException("ERR Can not execute the command on a stale replica");
         }
+        String unknown = entry.is(Flag.READONLY) ? policy.refusesKeys() : null;
+        if (unknown != null) {
+            throw new CommandException(unknown);
+        }
         Denial denial = policy.denies(session, entry, args);
         if (denial != null) {
             throw new CommandException("ERR ACL failure in script: "

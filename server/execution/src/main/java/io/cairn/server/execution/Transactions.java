@@ -89,6 +89,16 @@ public final class Transactions {
         return policy.refusesStale();
     }
 
+    /** Returns the error reply if the command reads keys that this replica has yet to receive, otherwise null. */
+    @Nullable
+    String refusesKeys(Session session, CommandTable.Entry entry) {
+        String reason = policy.refusesKeys();
+        boolean readsKeys = reason != null
+                && any(session, entry, Flag.READONLY)
+                && !entry.command().name().equals("dbsize");
+        return readsKeys ? reason : null;
+    }
+
     /** Rechecks the permissions of a command that was admitted earlier; returns the error reply or null. */
     @Nullable
     String refusesRights(Session session, CommandTable.Entry entry, byte[][] args) {

@@ -429,6 +429,9 @@ public final class Worker implements Committer {
         String reason = requirements.writes(session, entry)
                 ? READ_ONLY // the node has become a replica since admission
                 : requirements.needsFreshData(session, entry) ? transactions.refusesStale() : null;
+        if (reason == null) {
+            reason = transactions.refusesKeys(session, entry);
+        }
         if (reason == null && needsPrimary(session, entry)) {
             reason = NOT_LINEARIZABLE;
         }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.cli.Cairn;
@@ -23,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -276,6 +279,12 @@ final class CorruptionIT {
         }
     }
 
+    private static String dataSetOf(Path directory) throws IOException {
+        DataDirectory data = DataDirectory.unlocked(directory);
+        return Objects.requireNonNull(
+                new DataSetId(data.generation(data.current().generation())).get());
+    }
+
     @Test
     void salvagesWholeKeysAndNamesTheLostOnes() throws IOException {
         Path data = directory.resolve("data");
@@ -296,6 +305,7 @@ final class CorruptionIT {
         }
         assertEquals(0, cairn("salvage", data, directory.resolve("complete")), out::toString);
         assertTrue(out.toString(ISO_8859_1).contains("keys=1003 lost_keys=0 lost_ranges=0"), out::toString);
+        assertEquals(dataSetOf(data), dataSetOf(directory.resolve("complete")));
         try (RunningServer server = RunningServer.start("--dir", data.toString());
                 RespClient client = new RespClient(server.port())) {
             server.holdFlushes(); // the salvage must find the following writes in the WAL

@@ -127,10 +127,12 @@ final class RepairIT {
         };
         try (RunningServer server = RunningServer.start(pause, options());
                 RespClient client = new RespClient(server.port())) {
+            String dataSet;
             try {
                 assertError("the data is corrupt", client.call("GET", key(500)));
                 Await.awaitText("run REPAIR", () -> client.text("INFO", "health"));
                 client.succeed("SET", key(1), "unflushed");
+                dataSet = Await.field(client.text("INFO", "replication"), "data_set_id");
                 client.succeed("REPAIR");
                 Await.await("the copy is complete", staged::tryAcquire);
                 assertEquals(values.get(0), client.text("GET", key(0)));
@@ -147,6 +149,8 @@ final class RepairIT {
             assertTrue(new LossReport(Files.readString(Path.of(field(client, "repair_detail"))))
                     .covers(new ShopData.Key(0, key(500))));
             assertEquals(1, DataDirectory.unlocked(data()).replaced().size(), "the corrupt data is kept");
+            assertEquals(40, dataSet.length());
+            assertEquals(dataSet, Await.field(client.text("INFO", "replication"), "data_set_id"));
             client.succeed("SET", key(500), "v");
             assertError("known to be corrupt", client.call("REPAIR"));
         }

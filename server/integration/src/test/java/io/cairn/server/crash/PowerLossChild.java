@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.Staging;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -76,7 +77,7 @@ final class PowerLossChild {
         long applied = engine.offset();
         engine.intake(() -> true).append(ByteBuffer.wrap(RequestEncoder.encode("UNKNOWN")), 0);
         wal().sync();
-        assertTrue(engine.rewind(applied, () -> true)); // only truncates the WAL
+        assertTrue(engine.rewind(applied, Discarded.MAYBE_ACKNOWLEDGED, () -> true)); // only truncates the WAL
         promise();
         engine.keyspace().divergence().skip(applied, "set", "a command failed");
         promise();
@@ -86,14 +87,14 @@ final class PowerLossChild {
         long common = engine.offset();
         set("rolled-back", 10);
         follow();
-        assertTrue(engine.rewind(common, () -> true));
+        assertTrue(engine.rewind(common, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
         promise();
 
         engine.context().committed().require(1);
         WalIdentity primary = WalIdentity.of("b".repeat(40));
         Staging staging = engine.stage(primary.id(), 500_000);
         staging.sink().string(0, "received".getBytes(US_ASCII), -1, new byte[5000]);
-        assertTrue(engine.install(staging, primary, () -> true));
+        assertTrue(engine.install(staging, primary, Discarded.MAYBE_ACKNOWLEDGED, () -> true));
         engine.context().committed().require(0);
         promise();
 

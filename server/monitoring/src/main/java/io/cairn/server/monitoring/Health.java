@@ -129,6 +129,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
         corruption(snapshot, found);
         asReplica(snapshot, found);
         asPrimary(snapshot, found);
+        replacedData(snapshot, found);
         replicaCheck(snapshot, found);
         quorum(snapshot, found);
         joining(snapshot, found);
@@ -352,6 +353,14 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
     }
 
     private static void asPrimary(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.has("refusing_replicas")) {
+            critical(
+                    found,
+                    "replica_refuses",
+                    "The replicas " + snapshot.text("refusing_replicas")
+                            + " refuse this node, because following it would replace their data.",
+                    "If this node has started on an empty or a wrong directory, start it on the right one, or promote such a replica. Otherwise run cairn status on these replicas, which names the remedy.");
+        }
         snapshot.groups("slave").values().forEach(replica -> {
             long lag = replica.number("lag_millis") / 1000;
             if (lag >= LAG_SECONDS) {
@@ -363,6 +372,23 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                         "Check its disk and network. This node retains WAL for it, and disconnects it at repl-log-bytes-max.");
             }
         });
+    }
+
+    private static void replacedData(InfoValues snapshot, List<Problem> found) {
+        if (snapshot.number("cut_off_files_to_review") > 0) {
+            warning(
+                    found,
+                    "writes_cut_off",
+                    "This node has discarded writes that clients may have seen acknowledged, because its primary lacks them.",
+                    "Read the files in cut-off/ of its data directory, and repeat the writes that you need on the primary. Then move or delete the files.");
+        }
+        if (snapshot.number("replaced_copies_to_review") > 0) {
+            warning(
+                    found,
+                    "data_replaced",
+                    "A full resync has replaced data of this node that its primary may lack.",
+                    "The former data is in replaced/ of its data directory, until replaced-data-retention-seconds have passed. Move it elsewhere and start a server on it, or delete it.");
+        }
     }
 
     private static void replicaCheck(InfoValues snapshot, List<Problem> found) {

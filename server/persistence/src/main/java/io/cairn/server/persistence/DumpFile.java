@@ -5,7 +5,6 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
-import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
@@ -98,11 +97,10 @@ public final class DumpFile implements SnapshotSource {
 
     /** Runs {@code last} after the last key, shortly before the file is replaced. */
     private void write(Checkpoint checkpoint, SortQuota sort, Path file, RdbFile.Content last) throws IOException {
-        AppliedState state = checkpoint.state();
         RdbHeader header = new RdbHeader(
                 clock.wallMillis() / 1000,
                 Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory(),
-                new RdbOrigin(state.identity().id(), state.offset(), state.streamDb()));
+                RdbOrigin.of(checkpoint));
         RdbWriteOptions options = RdbWriteOptions.FILE
                 .withDialect(dialect(configuration))
                 .withChecksum(configuration.isYes(Directives.RDBCHECKSUM))

@@ -14,6 +14,8 @@ import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbEvents;
+import io.cairn.snapshot.rdb.RdbFields;
+import io.cairn.snapshot.rdb.RdbOrigin;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,6 +71,7 @@ public final class FileLoad implements InitialData {
             String adviceForTruncation,
             String adviceForErrors) {}
 
+    private final RdbFields fields = new RdbFields();
     private final List<Path> files;
     private final List<FileKind> kinds = new ArrayList<>();
     private final CommandExecutor executor;
@@ -136,6 +140,11 @@ public final class FileLoad implements InitialData {
     }
 
     // ---- the snapshot
+
+    @Override
+    public @Nullable String dataSet() {
+        return fields.origin().map(RdbOrigin::dataSet).orElse(null);
+    }
 
     @Override
     public void into(EntrySink sink) throws IOException {
@@ -210,6 +219,7 @@ public final class FileLoad implements InitialData {
         RdbEvents events = new RdbEvents() {
             @Override
             public void aux(String name, byte[] value) {
+                fields.aux(name, value);
                 if (RdbEvents.announcesCommands(name, value)) {
                     isFollowed[0] = true;
                     keys.keepDue();

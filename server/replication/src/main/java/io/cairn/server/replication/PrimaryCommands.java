@@ -92,6 +92,7 @@ final class PrimaryCommands {
         ReplicaHello hello = known;
         QuorumHello quorumHello = null;
         String dialects = "";
+        String dataSet = null;
         for (int i = 1; i < call.count(); i += 2) {
             if (call.is(i, "listening-port")) {
                 long port = call.integer(i + 1);
@@ -114,6 +115,10 @@ final class PrimaryCommands {
                         + engine.keyspace().dialects().history();
                 hello = hello.withCapability(told);
                 dialects = " " + told;
+            } else if (call.is(i, "capa") && call.is(i + 1, Capabilities.DATA_SET)) {
+                dataSet = engine.dataSet();
+            } else if (call.is(i, "capa") && call.is(i + 1, Capabilities.REFUSES)) {
+                replication.refusing().add(name(channel, hello));
             } else if (call.is(i, "capa")) {
                 hello = hello.withCapability(call.text(i + 1));
             } else if (call.is(i, "rdb-only")) {
@@ -131,15 +136,23 @@ final class PrimaryCommands {
         }
         channel.attr(HELLO).set(hello);
         if (quorumHello != null) {
-            String host = hello.ip() == null ? SocketPeer.remoteHost(channel) : hello.ip();
-            QuorumHello reply = replication.answerHello(quorumHello, new Address(host, hello.listeningPort()));
+            QuorumHello reply = replication.answerHello(quorumHello, address(channel, hello));
             return Reply.simple(Capabilities.QUORUM_REPLY + reply.encode());
         }
         if (hello.heartbeats() && !known.heartbeats()) {
             return Reply.simple(Capabilities.HEARTBEAT + replication.feeds().newestOffset());
         }
         boolean asksForIds = hello.formerIds() && !known.formerIds();
-        return asksForIds ? Reply.simple("OK " + replication.psync().ids() + dialects) : Reply.OK;
+        String suffix = dataSet == null ? "" : " " + Capabilities.DATA_SET + dataSet;
+        return asksForIds ? Reply.simple("OK " + replication.psync().ids() + dialects + suffix) : Reply.OK;
+    }
+
+    private static Address address(Channel channel, ReplicaHello hello) {
+        return new Address(hello.ip() == null ? SocketPeer.remoteHost(channel) : hello.ip(), hello.listeningPort());
+    }
+
+    private static String name(Channel channel, ReplicaHello hello) {
+        return address(channel, hello).host() + ":" + hello.listeningPort();
     }
 
     private static QuorumHello quorumHello(String text) {
@@ -250,6 +263,7 @@ final class PrimaryCommands {
             return;
         }
         if (!hello.rdbOnly()) {
+            replication.refusing().remove(name(channel, hello));
             peers.add(hello.backupFollower() ? "backup follower" : "replica", feed.host(), hello.listeningPort());
         }
         peer.onWritable(feed::onWritable);

@@ -40,7 +40,7 @@ final class QuorumInfo {
                 || replication.promotionRefusal() != null) {
             return 0;
         }
-        return replication.hasPoorStorage() ? Integer.MAX_VALUE : configured;
+        return replication.hasPoorStorage() || replication.refusesData() ? Integer.MAX_VALUE : configured;
     }
 
     /** Adds to the line of a replica whether it counts. */

@@ -107,6 +107,8 @@ final class ReplicationInfo {
             fields.add("repl_standby", 1);
         }
         replicas(fields);
+        List<String> refusing = replication.refusing().all();
+        addIfAny(fields, "refusing_replicas", refusing.isEmpty() ? null : String.join(" ", refusing));
         WalIdentity identity = engine.identity();
         String previous = identity.previousId();
         fields.add("master_failover_state", failover.state().infoName());
@@ -114,6 +116,7 @@ final class ReplicationInfo {
         fields.add("master_replid2", previous == null ? NO_ID : previous);
         fields.add("master_repl_offset", engine.offset());
         fields.add("second_repl_offset", previous == null ? -1 : identity.previousEnd() + 1);
+        addIfAny(fields, "data_set_id", engine.dataSet());
         log(fields);
         quorum.fields(fields);
         fields.add("apply_throttled", replication.throttle().isOn() ? 1 : 0);
@@ -156,8 +159,7 @@ final class ReplicationInfo {
         if (up) {
             fields.add("master_link_up_since_seconds", (now - link.statistics().upSinceMillis()) / 1000);
         } else {
-            fields.add(
-                    "master_link_down_since_seconds", (now - link.statistics().downSinceMillis()) / 1000);
+            fields.add("master_link_down_since_seconds", (now - link.downSinceMillis()) / 1000);
         }
         fields.add("total_disconnect_time_sec", link.downMillis() / 1000);
         fields.add("slave_priority", quorum.priority(configuration.number(Directives.REPLICA_PRIORITY)));

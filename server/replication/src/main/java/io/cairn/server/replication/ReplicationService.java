@@ -12,6 +12,7 @@ import io.cairn.replication.primary.PsyncAdmission;
 import io.cairn.replication.primary.ReplicaFeeds;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Survival;
+import io.cairn.replication.replica.Intent;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.blocking.Waiters;
@@ -67,6 +68,7 @@ public final class ReplicationService implements AutoCloseable {
     private final Failover failover;
     private final TaskThreads snapshots = new TaskThreads("snapshot");
     private final KnownPeers peers;
+    private final SavedRole savedRole;
     private final RoleRules rules;
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
@@ -106,6 +108,7 @@ public final class ReplicationService implements AutoCloseable {
         this.port = port;
         this.peers = new KnownPeers(engine.options().directory(), snapshots);
 
+        this.savedRole = new SavedRole(engine.options().directory());
         ReplicaFeeds feeds = new ReplicaFeeds(engine, this::settings, snapshots);
         replication = new Replication(
                 engine,
@@ -141,7 +144,8 @@ public final class ReplicationService implements AutoCloseable {
 
     /** Puts the engine into the configured role, before any client can write. */
     public static void takeRole(Engine engine, Configuration configuration) throws IOException {
-        if (configuration.text(Directives.REPLICAOF).isEmpty() && engine.isReplica()) {
+        boolean mayBeReplica = engine.isReplica() || !engine.options().log(); // only a WAL keeps the role of its data
+        if (configuration.text(Directives.REPLICAOF).isEmpty() && mayBeReplica) {
             configuration.note(
                     Directives.REPLICAOF, new SavedRole(engine.options().directory()).read());
         }
@@ -162,7 +166,8 @@ public final class ReplicationService implements AutoCloseable {
      * cluster node that was restored as a replica: it cannot be given its primary before it runs.
      */
     public void start() {
-        if (!withPrimary(replication::resume)) {
+        Intent intent = savedRole.names(configuration.text(Directives.REPLICAOF)) ? Intent.SAVED : Intent.CONFIGURED;
+        if (!withPrimary((host, ofPort) -> replication.resume(host, ofPort, intent))) {
             if (cluster.get() != null && engine.isStandby()) {
                 replication.standBy();
             } else {
@@ -182,7 +187,7 @@ public final class ReplicationService implements AutoCloseable {
     private void forgetSavedRoleInGroup() {
         boolean isMember = isInGroup.getAsBoolean();
         if (isMember && !wasInGroup) {
-            snapshots.execute(() -> new SavedRole(engine.options().directory()).keepOnlyFor(""));
+            snapshots.execute(() -> savedRole.keepOnlyFor(""));
         }
         wasInGroup = isMember;
     }
@@ -218,7 +223,8 @@ public final class ReplicationService implements AutoCloseable {
                 configuration.number(Directives.REPL_FULL_SYNC_RETENTION) * 1000,
                 configuration.isYes(Directives.SKIP_UNSUPPORTED_KEYS),
                 linkTimeoutMillis(),
-                configuration.text(Directives.REPL_FULL_SYNC_FORMAT).equals("files"));
+                configuration.text(Directives.REPL_FULL_SYNC_FORMAT).equals("files"),
+                configuration.isYes(Directives.PROTECT_DATA));
     }
 
     private long linkTimeoutMillis() {
@@ -303,7 +309,10 @@ public final class ReplicationService implements AutoCloseable {
         return commands;
     }
 
-    /** Unblocks clients if the node has become a replica, and records the primary for CONFIG GET and CONFIG REWRITE. */
+    /**
+     * Unblocks clients if the node has become a replica, and records the primary for CONFIG GET and CONFIG REWRITE. A role
+     * that a command has set is also saved, unless a cluster or a group decides on it.
+     */
     private void primaryChanged(String host, int ofPort) {
         if (!host.isEmpty()) {
             waiters.roleChanged();
@@ -311,7 +320,13 @@ public final class ReplicationService implements AutoCloseable {
             new RestoreMark(engine.options().directory()).delete();
         }
         configuration.note(Directives.REPLICAOF, host.isEmpty() ? "" : host + " " + ofPort);
-        new SavedRole(engine.options().directory()).keepOnlyFor(configuration.text(Directives.REPLICAOF));
+        ReplicaLink link = replication.link();
+        boolean isDecidedElsewhere = configuration.isYes(ClusterDirectives.ENABLED) || isInGroup.getAsBoolean();
+        if (link != null && link.intent() == Intent.CHOSEN && !isDecidedElsewhere) {
+            savedRole.trySave(configuration.text(Directives.REPLICAOF));
+        } else {
+            savedRole.keepOnlyFor(configuration.text(Directives.REPLICAOF));
+        }
     }
 
     private void hold(Pause pause, boolean on) {

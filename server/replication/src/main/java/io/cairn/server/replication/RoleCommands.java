@@ -108,8 +108,8 @@ final class RoleCommands {
 
     private Reply saveRole(Call call) {
         ReplicaLink link = replication.link();
-        if (link == null || !engine.options().log() || call.batch().hasSlots() || isInGroup.getAsBoolean()) {
-            throw new CommandException("ERR SAVEROLE is only for a replica with a WAL, outside a cluster or a group");
+        if (link == null || call.batch().hasSlots() || isInGroup.getAsBoolean()) {
+            throw new CommandException("ERR SAVEROLE is only for a replica outside a cluster or a group");
         }
         String primary = link.host() + " " + link.port();
         try {

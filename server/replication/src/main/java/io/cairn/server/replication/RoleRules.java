@@ -19,6 +19,7 @@ public final class RoleRules {
             "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
     private static final String REMOVED = "MASTERDOWN This node was removed from its group.";
     private static final String FETCHING = "LOADING Cairn is fetching acknowledged writes from a replica";
+    private static final String EMPTY = "LOADING This replica has not received the data of its primary yet";
 
     private static final String STEPS_DOWN = "MISCONF This primary cannot write to its disk, and its replicas can.";
 
@@ -60,6 +61,11 @@ public final class RoleRules {
     public @Nullable String redirect() {
         ReplicaLink link = replication.link();
         return link == null ? null : "REDIRECT " + link.host() + ":" + link.port();
+    }
+
+    /** Returns the error reply for a read of keys, or null if this node can tell which keys exist. */
+    public @Nullable String refusesKeys() {
+        return replication.lacksData() ? EMPTY : null;
     }
 
     /** Returns the error reply for a read of stale data, or null if reads are allowed. */

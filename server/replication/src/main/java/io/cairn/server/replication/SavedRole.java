@@ -2,7 +2,6 @@ package io.cairn.server.replication;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.files.StateFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,16 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The primary that SAVEROLE has stored in the data directory. A replica without {@code replicaof} follows it after a
- * restart, instead of becoming a second primary. The next change of the role deletes the file. The exception
- * is port 0, with which a migration fences its source: it stays while the node follows that host, so that the node has
- * a saved role at every step of the cut-over.
+ * The primary that REPLICAOF, FAILOVER or SAVEROLE has stored in the data directory. A replica without {@code replicaof}
+ * follows it after a restart, instead of becoming a second primary. The next change of the role replaces or deletes the
+ * file.
  *
  * <pre>
  *   REPLICAOF := 'cairn-replicaof 1' LF host ' ' port LF
  * </pre>
  *
- * <p><i>Thread-safe</i>, except that {@link #save} needs the exclusive keyspace lock.
+ * <p><i>Thread-safe</i>, except that {@link #save} and {@link #trySave} need the exclusive keyspace lock.
  */
 final class SavedRole {
     private static final Logger LOG = LoggerFactory.getLogger(SavedRole.class);
@@ -56,11 +54,23 @@ final class SavedRole {
         file.write(content(primary));
     }
 
+    /** Saves a role that has changed already. If that fails, a former primary must not remain in the file. */
+    void trySave(String primary) {
+        try {
+            save(primary);
+        } catch (IOException e) {
+            LOG.error(
+                    "cannot save the role, so this node may restart as a primary; run SAVEROLE file={} reason=\"{}\"",
+                    file,
+                    e.toString());
+            keepOnlyFor(primary);
+        }
+    }
+
     /** Deletes the file unless it names this primary. A failure is only logged, because a primary ignores the file. */
     void keepOnlyFor(String primary) {
         try {
-            String fence = primary.replaceFirst(" [0-9]+$", " 0");
-            if (Files.exists(file.path()) && !names(primary) && !names(fence)) {
+            if (Files.exists(file.path()) && !names(primary)) {
                 file.delete();
                 LOG.info("discarded the saved role, which no longer applies file={} replicaof=\"{}\"", file, primary);
             }
@@ -69,8 +79,14 @@ final class SavedRole {
         }
     }
 
-    private boolean names(String primary) throws IOException {
-        return LocalFiles.hasContent(file.path(), content(primary).getBytes(UTF_8));
+    /** Whether this primary is saved. A file that cannot be read names none. */
+    boolean names(String primary) {
+        try {
+            return content(primary).equals(file.read(UTF_8));
+        } catch (IOException e) {
+            LOG.warn("cannot read the saved role file={}", file, e);
+            return false;
+        }
     }
 
     private static String content(String primary) {

@@ -98,8 +98,12 @@ public interface NodePorts {
     /** Returns whether the node has its data, and its storage would take the writes of a primary. */
     boolean canLead();
 
-    /** Starts replicating from the given primary. Of several pending role changes, the last one wins. */
-    void follow(String ip, int port);
+    /**
+     * Starts replicating from the given primary. Of several pending role changes, the last one wins.
+     *
+     * @param isChosen whether an operator or an election has just chosen that primary, so that its data may replace any other
+     */
+    void follow(String ip, int port, boolean isChosen);
 
     /**
      * Promotes the local replica to a primary, after applying everything that it has received. If that leads to a

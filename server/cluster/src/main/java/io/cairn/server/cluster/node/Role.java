@@ -27,6 +27,7 @@ final class Role {
     private long changes;
     private long flushedChange; // The latest change that ends with a flush.
     private boolean isLeading;
+    private boolean isChosen; // Replication has yet to hear of a new primary, as opposed to a new address.
     private volatile PromotionReason promotionReason = PromotionReason.UNKNOWN;
 
     Role(KnownNodes nodes, NodePorts ports, Messenger messenger) {
@@ -42,6 +43,10 @@ final class Role {
         changes++;
         promotionReason = PromotionReason.UNKNOWN;
         isLeading = false;
+        if (myself.primary() != primary) {
+            followed = "";
+            isChosen = true;
+        }
         followedMillis = ports.nowMillis();
         nodes.ownAll(myself, null);
         if (!myself.shard().equals(primary.shard())) {
@@ -84,6 +89,7 @@ final class Role {
     /** Repeats the request to replicate, which starts a full resync if the data is corrupt or has diverged. */
     void followAgain() {
         followed = "";
+        isChosen = true;
         followData();
     }
 
@@ -94,7 +100,8 @@ final class Role {
             String at = primary.ip() + " " + port;
             if (!followed.equals(at)) {
                 followed = at;
-                ports.follow(primary.ip(), port);
+                ports.follow(primary.ip(), port, isChosen);
+                isChosen = false;
             }
         }
     }

@@ -444,10 +444,14 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public void follow(String ip, int port) {
+    public void follow(String ip, int port, boolean isChosen) {
         changeRole(0, roleChanges.incrementAndGet(), () -> {
             beforeFollowing.run();
-            replication.get().follow(ip, port);
+            if (isChosen) {
+                replication.get().follow(ip, port);
+            } else {
+                replication.get().reconnect(ip, port);
+            }
         });
     }
 

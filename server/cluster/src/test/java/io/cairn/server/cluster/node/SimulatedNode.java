@@ -593,7 +593,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public void follow(String ip, int port) {
+    public void follow(String ip, int port, boolean isChosen) {
         long change = ++roleChanges;
         onRoleThread(world.random.nextInt(50), () -> {
             if (change == roleChanges) {
