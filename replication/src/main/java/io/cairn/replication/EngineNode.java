@@ -121,7 +121,7 @@ public final class EngineNode implements LocalNode {
         return engine.keyspace().state().allKeys() == 0;
     }
 
-    /** A commit in progress may be acknowledged by a replica before its keys are counted. */
+    /** A commit in progress is in the WAL before its keys are counted. */
     @Override
     public boolean isUnwritten() {
         return engine.keyspace()

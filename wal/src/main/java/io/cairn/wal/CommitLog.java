@@ -32,7 +32,10 @@ public interface CommitLog extends Closeable {
     /** The position up to which all bytes are known to be on stable storage, or -1 without a WAL. */
     long durable();
 
-    /** The position up to which data may be sent to replicas under the current sync policy, or -1 without a WAL. */
+    /**
+     * The position up to which data may be sent to replicas, or -1 without a WAL. That data is {@linkplain #release
+     * released}, and under {@link SyncPolicy#ALWAYS} also durable.
+     */
     long replicable();
 
     /** The current sync policy. */
@@ -75,8 +78,14 @@ public interface CommitLog extends Closeable {
      */
     void identity(WalIdentity next) throws IOException;
 
-    /** Appends a prefix and parts as one record, without first copying them into one buffer, and returns the new end. */
+    /**
+     * Appends a prefix and parts as one record, without first copying them into one buffer, and returns the new end. The
+     * record is withheld from replicas until it is {@linkplain #release released}.
+     */
     long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) throws IOException;
+
+    /** Lets replicas receive all records up to a position that an append has returned. Lower values are ignored. */
+    void release(long position);
 
     /**
      * Whether syncing lags too far behind appending. Appends still succeed, because appenders hold locks. A caller that

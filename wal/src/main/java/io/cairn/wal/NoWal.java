@@ -92,6 +92,9 @@ public final class NoWal implements CommitLog {
     public void identity(WalIdentity next) {}
 
     @Override
+    public void release(long position) {}
+
+    @Override
     public long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) {
         long end = end() + prefix.remaining();
         for (ByteBuffer part : parts) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
@@ -24,6 +25,8 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code start <= floor}, {@code start <= every pin}, {@code start <= durable <= end}.
  *   <li>A record is visible to readers, and survives a process crash, once its append returns. It is never partly
  *       visible.
+ *   <li>Replicas get only the records that are {@linkplain #release released}. The record of a commit is released by its
+ *       writer, and every other record by its append.
  *   <li>Bytes below {@link #durable()} survive a power failure. {@code durable} advances only after the segment files,
  *       the side files and the directory have been synced.
  *   <li>Readers never get a record that fails its checksum. Sealed segments are verified on first use, not on open.
@@ -73,6 +76,9 @@ public final class Wal implements CommitLog {
     private final Syncer syncer;
     private final Appender appender;
 
+    private final AtomicLong released;
+    private final Listeners<Runnable> onRelease = new Listeners<>();
+
     private final Object stateLock = new Object();
 
     private volatile WalIdentity identity;
@@ -93,6 +99,7 @@ public final class Wal implements CommitLog {
         this.recovery = report;
         this.segments = new SegmentList(found);
         this.status = new WalStatus(report.end());
+        this.released = new AtomicLong(report.end());
         this.identity = report.identity();
         this.policy = options.policy();
         this.pins = new Pins(found.get(0).base());
@@ -225,7 +232,7 @@ public final class Wal implements CommitLog {
 
     @Override
     public long replicable() {
-        return policy == SyncPolicy.ALWAYS ? durable() : end();
+        return policy == SyncPolicy.ALWAYS ? Math.min(durable(), released.get()) : released.get();
     }
 
     /** The number of segments. */
@@ -266,13 +273,15 @@ public final class Wal implements CommitLog {
 
     /** Appends two buffers as one record, as {@link #append(ByteBuffer, int, long)} does. */
     public long append(ByteBuffer prefix, ByteBuffer bytes, int streamDb, long recordMillis) throws IOException {
-        return appender.append(prefix, bytes, streamDb, recordMillis);
+        long end = appender.append(prefix, bytes, streamDb, recordMillis);
+        release(end);
+        return end;
     }
 
     @Override
     public long append(ByteBuffer prefix, List<ByteBuffer> parts, int streamDb, long recordMillis) throws IOException {
         if (parts.size() == 1) {
-            return append(prefix, parts.get(0), streamDb, recordMillis);
+            return appender.append(prefix, parts.get(0), streamDb, recordMillis);
         }
         dropParts();
         long rest = parts.stream().mapToLong(ByteBuffer::remaining).sum();
@@ -281,7 +290,14 @@ public final class Wal implements CommitLog {
             rest -= part.remaining();
             appendPart(part, rest);
         }
-        return completeParts(streamDb, recordMillis);
+        return appender.completeParts(streamDb, recordMillis);
+    }
+
+    @Override
+    public void release(long position) {
+        if (released.getAndAccumulate(position, Math::max) < position) {
+            onRelease.each(Runnable::run);
+        }
     }
 
     /**
@@ -297,7 +313,9 @@ public final class Wal implements CommitLog {
 
     /** Publishes the written parts as one record, as {@link #append(ByteBuffer, int, long)} does. */
     public long completeParts(int streamDb, long recordMillis) throws IOException {
-        return appender.completeParts(streamDb, recordMillis);
+        long end = appender.completeParts(streamDb, recordMillis);
+        release(end);
+        return end;
     }
 
     /** Discards the parts of an incomplete record, if there are any. */
@@ -332,6 +350,11 @@ public final class Wal implements CommitLog {
         return appender.onAppend(listener);
     }
 
+    /** Calls {@code listener} on the releasing thread after each {@link #release} of new records; it must be cheap. */
+    public Subscription onRelease(Runnable listener) {
+        return onRelease.add(listener);
+    }
+
     @Override
     public Subscription onDurable(LongConsumer listener) {
         return syncer.onDurable(listener);
@@ -351,12 +374,12 @@ public final class Wal implements CommitLog {
      * @throws IllegalArgumentException if it is beyond {@link #end}
      */
     public WalReader reader(long position) throws IOException {
-        return new WalReader(this, position, this::end);
+        return reader(position, this::end);
     }
 
-    /** Like {@link #reader}, but reads only up to {@link #replicable}. */
-    public WalReader replicaReader(long position) throws IOException {
-        return new WalReader(this, position, this::replicable);
+    /** Like {@link #reader(long)}, but reads only up to a limit such as {@link #replicable}. */
+    public WalReader reader(long position, LongSupplier limit) throws IOException {
+        return new WalReader(this, position, limit);
     }
 
     /**

@@ -38,6 +38,21 @@ final class CommitLogTest {
     }
 
     @Test
+    void theRecordOfACommitIsWithheldFromReplicasUntilItIsReleased(@TempDir Path path) throws IOException {
+        try (Wal wal = Wal.open(FsDirectory.open(path), WalOptions.defaults(), () -> 1, 100, () -> "id")) {
+            long first = append(wal, 0, 7);
+            long second = append(wal, 0, 3, 5);
+            assertEquals(100, wal.replicable());
+            wal.release(first);
+            assertEquals(first, wal.replicable());
+            wal.release(second);
+            wal.release(first);
+            assertEquals(second, wal.replicable());
+            assertEquals(wal.append(ByteBuffer.allocate(9), 0, 1), wal.replicable(), "a received record");
+        }
+    }
+
+    @Test
     void withoutAWalNothingIsRetainedOrDurable() throws IOException {
         try (CommitLog none = new NoWal(() -> 100, () -> IDS)) {
             none.policy(SyncPolicy.ALWAYS);

@@ -41,7 +41,7 @@ class WalReaderTest {
         try (Wal wal = open(directory, "boot", SyncPolicy.ALWAYS);
                 WalReader appended = wal.reader(1000);
                 WalReader durable = new WalReader(wal, 1000, wal::durable);
-                WalReader replicable = wal.replicaReader(1000)) {
+                WalReader replicable = wal.reader(1000, wal::replicable)) {
             append(wal, "one");
             assertEquals("one", read(appended, 100));
             assertEquals("", read(durable, 100));

@@ -111,8 +111,8 @@ public final class PsyncAdmission {
         if (!ids.contains("?")) {
             ids.addAll(hello.ids());
         }
-        Resync resync = Resync.decide(ids, offset, identity, wal.start(), wal.replicable())
-                .unlessCorrupt(wal.intactFrom());
+        Resync resync =
+                Resync.decide(ids, offset, identity, wal.start(), feed.limit()).unlessCorrupt(wal.intactFrom());
         if (resync.partial()
                 && !hello.isFetching()
                 && (types.newestAfter(resync.position()).isNewerThan(hello.newestType())

@@ -2,6 +2,7 @@ package io.cairn.replication.primary;
 
 import io.cairn.wal.Wal;
 import java.io.IOException;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,10 +16,13 @@ final class RecordBoundaries {
     private static final long LOOKAHEAD_BYTES = 512 << 10;
 
     private final Wal wal;
+    private final LongSupplier limit;
     private long boundary = -1; // the furthest record boundary that is known
 
-    RecordBoundaries(Wal wal) {
+    /** @param limit supplies the record boundary up to which the stream may be sent */
+    RecordBoundaries(Wal wal, LongSupplier limit) {
         this.wal = wal;
+        this.limit = limit;
     }
 
     /** Declares where the stream begins, which is between two commands. */
@@ -36,7 +40,7 @@ final class RecordBoundaries {
 
     /** Returns a boundary soon after a position, or one before it if the position is within a large record. */
     private long boundaryNear(long position) {
-        long end = wal.replicable();
+        long end = limit.getAsLong();
         try {
             return end - position <= LOOKAHEAD_BYTES ? end : wal.boundaryBefore(position + LOOKAHEAD_BYTES);
         } catch (IOException e) {

@@ -122,14 +122,14 @@ public final class ReplicaFeed {
         this.types = keyspace.types();
         this.spilledWrites = keyspace.spilledWrites();
         this.hintLog = hello.replayHints() ? keyspace.hints() : null;
-        this.boundaries = new RecordBoundaries(wal);
+        this.boundaries = new RecordBoundaries(wal, this::limit);
         this.dialectSupport = new DialectSupport(hello);
         this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
         this.messages = new FeedMessages(peer, boundaries);
         SharedDocument shared = feeds.messages().document();
         QuorumHello member = hello.quorumHello();
         this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
-                ? new FeedDocument(shared, member.report().node(), peer, wal::replicable)
+                ? new FeedDocument(shared, member.report().node(), peer, this::limit)
                 : null;
         this.newestType = hello.newestType();
         this.lastReceivedMillis = nowMillis;
@@ -277,6 +277,14 @@ public final class ReplicaFeed {
         return host() + ":" + hello.listeningPort();
     }
 
+    /**
+     * The position up to which the WAL may be sent. A candidate gets all of it, because it fetches up to the end that
+     * this node has reported, and a commit that hangs here must not keep it from taking over.
+     */
+    long limit() {
+        return hello.isFetching() ? wal.end() : wal.replicable();
+    }
+
     PeerChannel peer() {
         return peer;
     }
@@ -300,7 +308,7 @@ public final class ReplicaFeed {
     }
 
     private void goOnline(long position) throws IOException {
-        WalReader opened = wal.replicaReader(position);
+        WalReader opened = wal.reader(position, this::limit);
         SharedCheckpoints.Lease held = lease;
         lease = null;
         progress = null;
@@ -477,7 +485,7 @@ public final class ReplicaFeed {
 
     /** Sends new data at once if the caller is the connection's thread. May be called from any thread. */
     void sendIfOnThread() {
-        if (state == State.ONLINE && pumpedTo < wal.replicable() && peer.isCurrentThread()) {
+        if (state == State.ONLINE && pumpedTo < limit() && peer.isCurrentThread()) {
             pump();
         }
     }
@@ -495,7 +503,7 @@ public final class ReplicaFeed {
     }
 
     private void pump() {
-        long target = wal.replicable();
+        long target = limit();
         sendAvailable();
         pumpedTo = target;
         pumps.endRound();

@@ -265,7 +265,7 @@ public final class ReplicaFeeds {
             if (old != null) {
                 old.close();
             }
-            subscription = wal.onAppend(this::wakeAll);
+            subscription = wal.onRelease(this::wakeAll);
             wal.onDurable(position -> {
                 wakeAll();
                 waiters.check();

@@ -20,6 +20,10 @@ import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.quorum.Eligibility;
+import io.cairn.replication.quorum.Epoch;
+import io.cairn.replication.quorum.QuorumHello;
+import io.cairn.replication.quorum.Report;
 import io.cairn.testing.Latin1;
 import io.cairn.wal.Region;
 import io.cairn.wal.SyncPolicy;
@@ -30,6 +34,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -38,6 +43,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -502,6 +508,41 @@ class ReplicaFeedTest {
             }
             assertTrue(boundaries.contains(answeredAt), answeredAt + " is within a record");
             feed.onClosed();
+        }
+    }
+
+    /** A commit that hangs in a fenced primary must not keep a candidate from fetching the end of its WAL. */
+    @Test
+    void onlyACandidateGetsARecordWhoseRowsAreNotWritten() throws IOException {
+        AtomicReference<Runnable> beforeRows = new AtomicReference<>(() -> {});
+        StepObserver steps = step -> {
+            if (step == Step.BEFORE_ROWS) {
+                beforeRows.get().run();
+            }
+        };
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE, steps)) {
+            ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
+            PsyncAdmission psync = new PsyncAdmission(feeds);
+            Report report = new Report("a".repeat(40), null, Epoch.NONE, null, 0, false, Eligibility.ELIGIBLE);
+            ReplicaHello fetching =
+                    ReplicaHello.NONE.withQuorumHello(new QuorumHello(QuorumHello.Role.FETCHING, report, ""));
+            Peer replica = new Peer();
+            Peer candidate = new Peer();
+            replica.writable = true;
+            candidate.writable = true;
+            write(engine, 1);
+            long start = engine.offset();
+            List<Long> sentMeanwhile = new ArrayList<>();
+            beforeRows.set(() -> {
+                psync.accept(replica, ReplicaHello.NONE, engine.identity().id(), start + 1);
+                psync.accept(candidate, fetching, engine.identity().id(), start + 1);
+                sentMeanwhile.addAll(List.of(replica.streamBytes, candidate.streamBytes));
+            });
+            write(engine, 1);
+            assertEquals(List.of(0L, engine.offset() - start), sentMeanwhile);
+            replica.runTasks();
+            assertEquals(engine.offset() - start, replica.streamBytes);
+            feeds.all().forEach(ReplicaFeed::onClosed);
         }
     }
 

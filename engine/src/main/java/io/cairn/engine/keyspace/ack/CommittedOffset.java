@@ -264,7 +264,7 @@ public final class CommittedOffset {
      */
     public synchronized long written(long end, Consumer<IntConsumer> hashes) {
         long ticket = base + end;
-        if (!active || !isPending(ticket)) { // a replica can confirm a record before its rows are written
+        if (!active || !isPending(ticket)) {
             return 0;
         }
         latest = ticket;

@@ -254,10 +254,6 @@ final class BatchCommit implements Commit {
     @Override
     public void begins() {
         context.publications.begin(owner);
-    }
-
-    @Override
-    public void writes() {
         IndexHooks.Listener indexes = context.indexes().listener();
         if (indexes != null) {
             AppliedState state = context.keyspace().state();

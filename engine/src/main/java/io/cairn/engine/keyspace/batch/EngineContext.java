@@ -433,7 +433,7 @@ public final class EngineContext {
 
     /**
      * Returns the threads on whose progress some stalled threads depend, for a {@link io.cairn.platform.threads.WorkWatch}.
-     * During a long commit that is only the committing thread, because the readers of its keys spin while they wait.
+     * During a long commit that is only the committing thread, because the readers of its keys poll while they wait.
      */
     public List<Thread> awaitedBy(List<Thread> stalled) {
         if (stalled.isEmpty()) {

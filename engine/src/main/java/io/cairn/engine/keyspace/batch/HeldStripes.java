@@ -128,7 +128,8 @@ final class HeldStripes {
      * <p>An event loop waits for another event loop until that has committed, but for a disk thread only as long as a
      * batch without disk reads would take. Not waiting at all would send every later batch that needs the key to the
      * disk threads too. The same limit applies to the reservation of a writer that a disk thread has delayed, because
-     * that writer has left its event loop and may need this one to continue.
+     * that writer has left its event loop and may need this one to continue. It applies to every holder while a
+     * WAL append is stalled.
      */
     private final class Wait implements StripeQueue.Attempt {
         private final int stripe;
@@ -185,7 +186,8 @@ final class HeldStripes {
 
         private boolean isHolderSlow() {
             int other = stripes.owner(stripe);
-            return other == 0 ? stripes.hasSlowReader(stripe) : context.waitsForDisk(other);
+            return (other == 0 ? stripes.hasSlowReader(stripe) : context.waitsForDisk(other))
+                    || context.keyspace().appender().isStalled();
         }
     }
 

@@ -54,7 +54,7 @@ public final class KeyChanges implements AutoCloseable {
 
     /** Stops collecting between two commits, and passes the remaining changes to the visitor. */
     public void finish() {
-        batch.current().betweenCommits(this::stop);
+        batch.current().readBetweenCommits(this::stop);
         drain();
     }
 

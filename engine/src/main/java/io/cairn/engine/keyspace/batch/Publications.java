@@ -2,19 +2,25 @@ package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.lock.Stripes;
+import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.locks.LockSupport;
 
 /**
- * The batches whose commits are being published: some of their rows may be visible, here or on a replica, while others
- * are not. A reader without a lock waits for such a batch if it owns the key's stripe. There can be several, because the
- * commit lock has two stages, and a batch updates the row cache after it has released that lock.
+ * The batches whose commits are being published: some of their rows may be visible while others are not. A reader
+ * without a lock waits for such a batch if it owns the key's stripe. There can be several, because a batch updates the
+ * row cache after it has released the commit lock. A publication begins after the WAL append, so it does not wait for the
+ * disk.
  *
  * <p><i>Thread-safe</i>, if only a batch's own thread begins and ends its publication.
  */
 final class Publications {
+    /** Only a very large commit takes longer, and its readers then sleep for as long between their checks. */
+    private static final long YIELD_NANOS = 500_000;
+
     private static final int BEGUN = 1;
     private static final int SEEN = 2; // by lasting()
 
@@ -22,7 +28,7 @@ final class Publications {
     private final AtomicIntegerArray byOwner = new AtomicIntegerArray(KeyspaceLock.OWNERS_MAX + 1);
     private final Thread[] threads = new Thread[KeyspaceLock.OWNERS_MAX + 1]; // written before the mark
 
-    /** Marks a batch, before any node can show its changes. */
+    /** Marks a batch, before any of its rows is written. */
     void begin(int owner) {
         if (threads[owner] != Thread.currentThread()) { // rarely, so that the owners share no written memory
             threads[owner] = Thread.currentThread();
@@ -46,8 +52,16 @@ final class Publications {
             return; // looking up the stripe would often miss the CPU cache
         }
         int owner = stripes.owner(stripe);
-        while (owner != reader && has(owner) && stripes.owner(stripe) == owner) {
-            Thread.yield();
+        if (owner == reader || !has(owner)) {
+            return;
+        }
+        long begunNanos = Stopwatch.nanos();
+        while (has(owner) && stripes.owner(stripe) == owner) {
+            if (Stopwatch.nanos() - begunNanos < YIELD_NANOS) {
+                Thread.yield();
+            } else {
+                LockSupport.parkNanos(this, YIELD_NANOS);
+            }
         }
     }
 

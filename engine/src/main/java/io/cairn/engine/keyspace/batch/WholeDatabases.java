@@ -81,9 +81,9 @@ public final class WholeDatabases {
         return batch.metas.modifiedKeys(isOf(db));
     }
 
-    /** Reads key counts while no commit is in progress, so that they include all of another batch or none of it. */
+    /** Reads key counts while no commit is writing its rows, so that they include all of another batch or none of it. */
     public long betweenCommits(LongSupplier count) {
-        return batch.current().betweenCommits(count::getAsLong);
+        return batch.current().readBetweenCommits(count::getAsLong);
     }
 
     /** Returns the imported and lost slots. The set is empty outside cluster mode. */

@@ -58,11 +58,8 @@ public interface Commit {
     /** Records the writes for {@code CommittedOffset}, and then applies them to databases and key counts. */
     void count(AppliedState state);
 
-    /** Blocks readers of the batch's keys until {@link #ends}. It precedes the append, or the rows of a replay. */
+    /** Blocks readers of the batch's keys until {@link #ends}. */
     void begins();
-
-    /** Called just before the rows are written. Notifies the search indexes. */
-    void writes();
 
     /** Called once the rows are written or have failed. Notifies watchers. */
     void written();

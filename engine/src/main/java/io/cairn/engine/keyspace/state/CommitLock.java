@@ -5,7 +5,8 @@ import java.util.concurrent.locks.ReentrantLock;
 /**
  * Orders the commits of a {@link Keyspace} in two stages, so that one commit can append to the WAL while the previous
  * one writes its rows. A commit takes the second stage before it releases the first, so both have the same order. All
- * other work holds both stages, and therefore sees no commit that has only reached the WAL.
+ * other work holds both stages, and therefore sees no commit that has only reached the WAL. Only a reader of all keys or
+ * of their counts needs just the second.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -32,18 +32,21 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>The batch serializes its rows into a write batch, without a lock.
- *   <li>In the first stage of the {@link CommitLock}, readers of its keys are blocked, and one record is appended to the WAL.
+ *   <li>In the first stage of the {@link CommitLock}, one record is appended to the WAL.
  *   <li>With both stages, the applied offset advances.
  *   <li>In the second stage, the rows and the state are written atomically, and watchers are notified.
- *   <li>After the commit lock is released, the row cache is updated. The batch still holds its stripes, which exclude
- *       other writers of its keys, and readers of those keys wait until the update is complete.
+ *   <li>After the commit lock is released, the record is released to the replicas, which therefore never show a write
+ *       before this node does. Readers need not wait for the append, which may hang.
+ *   <li>The row cache is updated. The batch still holds its stripes, which exclude other writers of its keys, and
+ *       readers of those keys have waited since before the first row was written.
  *   <li>The batch releases its stripes, and the caller replies. Under {@code appendfsync always} the server's
  *       {@code ReplyGate} first waits until the WAL is durable up to the end of the batch.
  * </ol>
  *
  * <p>The first failure after the append is latched in the {@link WriteStatus}: this keyspace accepts no more writes,
- * reads continue, and the batch's outcome is known only when the store and the WAL are reopened. A WAL that is merely
- * full rejects the batch without leaving any part of it.
+ * reads continue, and the batch's outcome is known only when the store and the WAL are reopened. Its record is still
+ * released, because recovery will apply it, and a handover waits for a replica that has all of the WAL. A WAL that is
+ * merely full rejects the batch without leaving any part of it.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -404,6 +407,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** Commits a batch; see the class comment. */
     public void commit(Commit commit) {
+        long appendedTo = -1;
         try {
             if (disk != null) {
                 disk.touch(commit.rows());
@@ -411,6 +415,7 @@ public final class Keyspace implements AutoCloseable {
             commitLock.wal.lock();
             try {
                 long end = log(commit);
+                appendedTo = commit.replayedTo() < 0 && commit.log().size() > 0 ? end : -1;
                 afterAppend(commit, logged -> {
                     if (logged.isSpilled()) {
                         spilledWrites.add(end, logged.log().size());
@@ -429,6 +434,9 @@ public final class Keyspace implements AutoCloseable {
             afterAppend(commit, Keyspace::beforeCacheUpdate);
         } finally {
             try {
+                if (appendedTo >= 0) {
+                    wal.release(appendedTo);
+                }
                 afterAppend(commit, this::updateRowCache); // also after a failure, if the store has the rows
             } finally {
                 if (commit.replayedTo() >= 0) {
@@ -444,12 +452,25 @@ public final class Keyspace implements AutoCloseable {
     public <T> T betweenCommits(Supplier<T> work) {
         commitLock.lock();
         try {
+            return readBetweenCommits(work);
+        } finally {
+            commitLock.unlock();
+        }
+    }
+
+    /**
+     * Runs {@code read}, which must be quick, while the rows and the key counts include all of each commit or none of it.
+     * Unlike {@link #betweenCommits}, this does not wait for an append, so the WAL may be ahead.
+     */
+    public <T> T readBetweenCommits(Supplier<T> read) {
+        commitLock.rows.lock();
+        try {
             if (disk != null) {
                 disk.awaitRowCache();
             }
-            return work.get();
+            return read.get();
         } finally {
-            commitLock.unlock();
+            commitLock.rows.unlock();
         }
     }
 
@@ -497,10 +518,7 @@ public final class Keyspace implements AutoCloseable {
 
         commit.count(state);
         state.uses(commit.log().newestType());
-        if (commit.replayedTo() >= 0) {
-            commit.begins();
-        }
-        commit.writes();
+        commit.begins();
         try {
             stateRows.write(commit.rows(), commitWriter);
             steps.at(Step.BEFORE_PUBLISH);
@@ -526,11 +544,7 @@ public final class Keyspace implements AutoCloseable {
         if (bound != null) {
             bound.before(commit);
         }
-        if (commit.replayedTo() >= 0) {
-            return commit.replayedTo();
-        }
-        commit.begins(); // now, because a replica can show the record as soon as it is appended
-        return appender.append(commit);
+        return commit.replayedTo() >= 0 ? commit.replayedTo() : appender.append(commit);
     }
 
     private void advance(Commit commit, long end) {

@@ -5,11 +5,13 @@ import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.RecordInDoubtException;
 import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
@@ -20,6 +22,10 @@ import java.util.concurrent.locks.ReentrantLock;
  */
 public final class WalAppender {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
+    private static final long NOT_APPENDING = Long.MIN_VALUE;
+
+    /** An append takes microseconds, but its thread may also have to wait for a CPU. */
+    private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
     private final CommitLog wal;
     private final AppliedState state;
@@ -27,6 +33,7 @@ public final class WalAppender {
     private final ReentrantLock appendLock = new ReentrantLock(); // taken last; serializes WAL appends
     private boolean selects; // forces a SELECT in the next record that needs one; guarded by the commit lock
     private volatile long failedAt = -1; // the end of the WAL when an append last failed
+    private volatile long appendingSinceNanos = NOT_APPENDING; // of a commit
     private volatile TypeUsage types = TypeUsage.unrecorded();
     private volatile DialectUsage dialects = DialectUsage.unrecorded();
 
@@ -62,6 +69,12 @@ public final class WalAppender {
         return appendLock.isLocked() || hasFailedAppend();
     }
 
+    /** Returns whether a commit has been appending for so long that no event loop should wait for it. */
+    public boolean isStalled() {
+        long since = appendingSinceNanos;
+        return since != NOT_APPENDING && Stopwatch.nanos() - since > STALL_NANOS;
+    }
+
     // ---- commits, under the commit lock
 
     /** See {@link Keyspace#forceSelect}. */
@@ -89,6 +102,7 @@ public final class WalAppender {
                 : ByteBuffer.wrap(RequestEncoder.encode("SELECT", Integer.toString(firstDb)));
         appendLock.lock();
         try {
+            appendingSinceNanos = Stopwatch.nanos();
             if (wal.end() != state.offset()) {
                 throw new StorageException(
                         "MISCONF the WAL ends at " + wal.end() + ", but the applied offset is " + state.offset());
@@ -101,6 +115,7 @@ public final class WalAppender {
         } catch (IOException e) {
             throw refusal(e);
         } finally {
+            appendingSinceNanos = NOT_APPENDING;
             types.end(commit.log().newestType(), end);
             appendLock.unlock();
         }

@@ -186,9 +186,15 @@ public final class WriteAdmission {
         return throttleCheck.getAsBoolean();
     }
 
-    /** The store has too much unflushed data, the WAL too much unsynced data, or too many dropped values are unmeasured. */
+    /**
+     * The store has too much unflushed data, the WAL has too much unsynced data or a stalled append, or too many dropped
+     * values are unmeasured.
+     */
     private static boolean isDiskBehind(Keyspace keyspace) {
-        return keyspace.store().isBehind() || keyspace.wal().isBehind() || isMeasuringBehind(keyspace);
+        return keyspace.store().isBehind()
+                || keyspace.wal().isBehind()
+                || keyspace.appender().isStalled()
+                || isMeasuringBehind(keyspace);
     }
 
     private static boolean hasHeadroom(Keyspace keyspace) {

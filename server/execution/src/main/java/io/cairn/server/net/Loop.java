@@ -308,7 +308,9 @@ final class Loop {
         }
         if (!batch.isOpen()) {
             batch.begin();
-            if (services.clients().mustFreeMemory()) {
+            // Freeing memory is a commit, which would stop this loop behind a stalled append.
+            if (services.clients().mustFreeMemory()
+                    && !services.context().keyspace().appender().isStalled()) {
                 services.clients().freeMemory(batch);
                 commit();
                 batch.begin();

@@ -1,6 +1,8 @@
 package io.cairn.server.execution;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
@@ -10,7 +12,6 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
-import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,34 +31,68 @@ final class OverlappingCommitsIT {
 
     /** Each connection has its own event loop, so the paused commit does not keep the primary from sending its WAL. */
     @ParameterizedTest
-    @ValueSource(strings = {"rocksdb", "memory"})
-    void thePrimaryDoesNotReturnAValueThatItsReplicaHasAlreadyReplaced(String engine) throws IOException {
-        try (RunningServer primary = RunningServer.start(steps, "--io-threads", "4", "--engine", engine);
+    @ValueSource(strings = {"--engine rocksdb", "--engine memory", "--appendfsync always"})
+    void aReplicaGetsNoWriteBeforeThePrimaryShowsIt(String directive) throws IOException {
+        try (RunningServer primary = startPrimary(directive);
                 RawClient writer = primary.connect();
                 RawClient reader = primary.connect();
+                RawClient stream = primary.connect();
                 RunningServer replica = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
                 RawClient toReplica = replica.connect()) {
             writer.call("SET", "key", "old");
             Await.awaitText("old", () -> toReplica.call("GET", "key"));
-            assertEquals("$3\r\nold\r\n", reader.call("GET", "key"));
+            Keyspace keyspace = primary.context().keyspace();
             primary.holdFlushes();
-            pauses.set(true);
             try {
-                writer.send(RawClient.request("SET", "key", "new"));
-                Await.awaitText("new", () -> toReplica.call("GET", "key"));
-                reader.send(RawClient.request("GET", "key"));
-                Await.await("the read has begun", () -> reader.isAnswered() || isAReadWaiting());
+                long start = keyspace.end();
+                beginPausedWrite(writer);
+                keyspace.wal().sync();
+
+                // A feed sends all that it may together with its reply to PSYNC.
+                assertTrue(
+                        stream.psync(keyspace.wal().identity().id(), start + 1).startsWith("+CONTINUE"));
+                assertFalse(stream.end().contains("added"));
+                for (RawClient node : List.of(toReplica, reader)) {
+                    assertEquals("$3\r\nold\r\n", node.call("GET", "key"));
+                    assertFalse(node.call("SCAN", "0").contains("added"));
+                }
             } finally {
                 resumed.complete(true);
             }
-            assertEquals("$3\r\nnew\r\n", reader.reply());
+            Await.awaitText("new", () -> toReplica.call("GET", "key"));
+            assertTrue(reader.call("SCAN", "0").contains("added"));
+            assertEquals("$3\r\nnew\r\n", reader.call("GET", "key"));
         }
     }
 
-    private static boolean isAReadWaiting() {
-        return Thread.getAllStackTraces().values().stream()
-                .flatMap(Arrays::stream)
-                .anyMatch(frame -> frame.getMethodName().equals("awaitPublication"));
+    /** Recovery applies the record, and a handover waits until a replica has all of the WAL. */
+    @Test
+    void aReplicaGetsTheRecordOfACommitWhoseRowsHaveFailed() throws IOException {
+        try (RunningServer primary = startPrimary("--engine memory");
+                RawClient writer = primary.connect();
+                RunningServer replica = RunningServer.start("--replicaof", "127.0.0.1 " + primary.port());
+                RawClient toReplica = replica.connect()) {
+            writer.call("SET", "key", "old");
+            Await.awaitText("old", () -> toReplica.call("GET", "key"));
+            try {
+                beginPausedWrite(writer);
+            } finally {
+                resumed.completeExceptionally(new IOException("injected"));
+            }
+            assertEquals("", writer.readAll());
+            Await.awaitText("new", () -> toReplica.call("GET", "key"));
+        }
+    }
+
+    /** Starts a primary that sends no pings, because one could be paused instead of the write. */
+    private RunningServer startPrimary(String directive) throws IOException {
+        return RunningServer.start(steps, ("--io-threads 8 --repl-ping-replica-period 3600 " + directive).split(" "));
+    }
+
+    private void beginPausedWrite(RawClient writer) throws IOException {
+        pauses.set(true);
+        writer.send(RawClient.request("MSET", "key", "new", "added", "new"));
+        Await.await("the record is appended", () -> !pauses.get());
     }
 
     @Test

@@ -138,7 +138,7 @@ class StepDownIT {
         assertEquals(epoch, epoch());
     }
 
-    /** The writer waits for the commit lock, and the reader spins until the row cache has the key. */
+    /** The writer waits for the commit lock, and the reader waits until the row cache has the key. */
     @Test
     void aLongCommitCausesNoFailoverAndClosesNoClient() throws IOException {
         String epoch = epoch();
@@ -163,7 +163,7 @@ class StepDownIT {
 
     @Test
     @Tag("full")
-    void aCommitThatHangsCausesAFailoverAlthoughItsReadersSpin() throws IOException {
+    void aCommitThatHangsCausesAFailoverAlthoughItsReadersPoll() throws IOException {
         CompletableFuture<Boolean> repaired = new CompletableFuture<>();
         try (RespClient large = primary.connect();
                 RespClient reader = primary.connect()) {
@@ -173,7 +173,7 @@ class StepDownIT {
             long limitNanos = TimeUnit.SECONDS.toNanos(50); // After a minute, any loop counts as endless.
             long cpuNanos = processCpuNanos();
             replicas.awaitOne("a successor", Node::isPrimary);
-            assertTrue(processCpuNanos() - cpuNanos < limitNanos, "the spinning reader has counted as work");
+            assertTrue(processCpuNanos() - cpuNanos < limitNanos, "the polling reader has counted as work");
         } finally {
             repaired.complete(true);
         }

@@ -166,10 +166,9 @@ public final class ReplicaChecks implements AutoCloseable {
             return engine.checkpoint(fix -> {
                 batch.begin();
                 batch.logOutOfBand(CheckMarker.of(id));
-                batch.whole().betweenCommits(() -> {
-                    long offset = batch.commit();
+                engine.keyspace().runBetweenCommits(() -> {
+                    batch.commit();
                     fix.run();
-                    return offset;
                 });
                 engine.logged();
             });
