@@ -17,6 +17,8 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.ChannelOutputShutdownEvent;
+import io.netty.channel.socket.ChannelOutputShutdownException;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -38,7 +40,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>Requests that a client sent before disconnecting are executed, whether or not it reads the replies. The exceptions
- * are requests after a blocked or paused command, and all requests of a killed client.
+ * are requests after a blocked or paused command, and all requests of a killed client. A failed write therefore does not
+ * close the socket, in which the kernel may still hold requests. Output is discarded from then on, until the input ends.
  *
  * <p>The request path starts here ({@link #channelRead}) and continues in {@link RequestQueue}.
  *
@@ -114,6 +117,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         session = loop.opened(this);
+        channel.config().setAutoClose(false);
         BooleanSupplier isPrimary = channel.hasAttr(RelayPreamble.NEEDS_PRIMARY)
                 ? channel.attr(RelayPreamble.NEEDS_PRIMARY).get()
                 : null;
@@ -152,21 +156,36 @@ final class Connection extends ChannelInboundHandlerAdapter
         }
     }
 
-    /** Handles a half-close: the client sends nothing more, but may still read replies. */
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent && life == Life.OPEN) {
-            life = Life.INPUT_ENDED;
-            if (run.reservation().withdraw()) {
-                boolean isReply = run.state().isOffloaded();
-                run.endWaiting();
-                if (isReply) { // the reply would take long, and Redis does not delay the close for it either
-                    ctx.close();
-                    return;
-                }
+            inputEnded();
+        } else if (event instanceof ChannelOutputShutdownEvent) {
+            inLoop(this::outputEnded); // Deferred, because a flush at the end of a batch may trigger this event.
+        }
+    }
+
+    /** Handles a half-close: the client sends nothing more, but may still read replies. */
+    private void inputEnded() {
+        life = Life.INPUT_ENDED;
+        if (run.reservation().withdraw()) {
+            boolean isReply = run.state().isOffloaded();
+            run.endWaiting();
+            if (isReply) { // the reply would take long, and Redis does not delay the close for it either
+                channel.close();
+                return;
             }
+        }
+        resume();
+        endIfDone();
+    }
+
+    /** Handles a failed write. The requests that have waited for the socket can run now. */
+    private void outputEnded() {
+        if (life != Life.GONE) {
+            InputEndWatch.start(channel);
+            sent();
             resume();
-            endIfDone();
         }
     }
 
@@ -186,7 +205,9 @@ final class Connection extends ChannelInboundHandlerAdapter
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        failed(cause);
+        if (!(cause instanceof ChannelOutputShutdownException && cause.getCause() instanceof IOException)) {
+            failed(cause);
+        }
     }
 
     void failed(Throwable cause) {
@@ -223,6 +244,10 @@ final class Connection extends ChannelInboundHandlerAdapter
         if (!state.isWaiting()) {
             run.releaseReservation();
         }
+        if (life != Life.GONE && replyQueue.isClosed() && !hasInputToRun()) {
+            channel.close();
+            return;
+        }
         boolean isGivenUp = state == ClientRun.State.TOO_LARGE && session().isClosing();
         boolean ends = state.isWaiting()
                 ? life == Life.INPUT_ENDED && (isGivenUp || !state.outlivesClient())
@@ -232,6 +257,12 @@ final class Connection extends ChannelInboundHandlerAdapter
             session().closeAfterReply(); // a blocked client must not be served any more
             channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(ChannelFutureListener.CLOSE);
         }
+    }
+
+    /** Whether the socket may hold requests that have to run even if the client has disconnected. */
+    private boolean hasInputToRun() {
+        ClientRun.State state = run.state();
+        return life == Life.OPEN && (!state.isWaiting() || state.outlivesClient());
     }
 
     // ---- input
@@ -347,7 +378,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void sent() {
         if (replyQueue.isBlocked()) {
-            if (life == Life.GONE) {
+            if (replyQueue.isClosed() || life == Life.GONE) {
                 replyQueue.clear();
             } else if (loop.clients().outputLimit(session().kind()).isOver(replyQueue.waitingBytes())) {
                 overrun();

@@ -9,6 +9,7 @@ import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>No byte of the client is sent before the primary has accepted, and none is sent twice. A side is not read while the
  * other one has yet to take the previous bytes. The primary's ordinary port never relays, so there is at most one hop.
+ *
+ * <p>The primary gets all input of a client that disconnects while it is relayed, and its replies are discarded. The
+ * connection to the primary then outlasts that of the client, because closing it with unread replies would reset it.
  *
  * <p><i>Confined to the client's event loop thread.</i>
  */
@@ -64,6 +68,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
     private long heldBytes;
     private boolean hasWaited;
     private boolean isInputEnded;
+    private boolean isOutputEnded;
 
     /** @param serve makes the channel an ordinary connection of this node */
     private Relay(Relays relays, Channel client, boolean isSecure, boolean isLoopback, Consumer<Channel> serve) {
@@ -95,6 +100,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
     @Override
     public void channelActive(ChannelHandlerContext ctx) {
         relays.add(client, this::check);
+        client.config().setAutoClose(false); // After a failed write, requests may still be unread.
         deadline = client.eventLoop().schedule(this::giveUp, relays.route().holdMillis(), TimeUnit.MILLISECONDS);
         poll();
     }
@@ -196,7 +202,12 @@ final class Relay extends ChannelInboundHandlerAdapter {
     private void drain() {
         state = State.DRAINING;
         endUpstreamOutput();
-        client.eventLoop().schedule(() -> client.close(), Relays.DRAIN_MILLIS, TimeUnit.MILLISECONDS);
+        client.eventLoop().schedule(this::close, Relays.DRAIN_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void close() {
+        abandonAttempt();
+        client.close();
     }
 
     private void endUpstreamOutput() {
@@ -222,7 +233,7 @@ final class Relay extends ChannelInboundHandlerAdapter {
                 LOG.warn(
                         "closing a relayed connection because the relay's buffers are full client={}",
                         client.remoteAddress());
-                client.close();
+                close();
             }
         }
     }
@@ -248,17 +259,35 @@ final class Relay extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof ChannelInputShutdownEvent) {
-            isInputEnded = true;
-            if (state == State.RELAYING) {
-                endUpstreamOutput();
-            } else if (state == State.WAITING && hasWaited) {
-                client.close(); // The client has probably timed out, and must not pop an element later.
-            }
+            inputEnded();
+        } else if (event instanceof ChannelOutputShutdownEvent) {
+            isOutputEnded = true;
+            InputEndWatch.start(client);
+        }
+        if (isInputEnded && isOutputEnded) {
+            client.close();
+        }
+    }
+
+    private void inputEnded() {
+        isInputEnded = true;
+        if (state == State.RELAYING) {
+            endUpstreamOutput();
+        } else if (state == State.WAITING && hasWaited) {
+            client.close(); // The client has probably timed out, and must not pop an element later.
         }
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
+        if (state == State.RELAYING && isInputEnded && upstream != null) {
+            upstream.closeFuture().addListener(closed -> end());
+        } else {
+            end();
+        }
+    }
+
+    private void end() {
         abandonAttempt();
         release(State.ENDED, ByteBuf::release);
         relays.remove(client);
@@ -266,6 +295,9 @@ final class Relay extends ChannelInboundHandlerAdapter {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        if (cause instanceof IOException) {
+            inputEnded(); // A read reports a reset only after all input.
+        }
         failed(ctx, cause);
     }
 

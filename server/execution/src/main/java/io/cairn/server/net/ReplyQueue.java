@@ -88,9 +88,9 @@ final class ReplyQueue {
         return unconfirmed;
     }
 
-    /** Whether nothing can be sent any more. */
+    /** Whether nothing can be sent any more, because the socket is closed or a write to it has failed. */
     boolean isClosed() {
-        return !channel.isActive();
+        return !channel.isActive() || channel.unsafe().outboundBuffer() == null;
     }
 
     // ---- replies of the batch

@@ -4,7 +4,9 @@ import static io.cairn.server.group.GroupIT.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.server.net.Transport;
 import io.cairn.server.tls.SecureClient;
 import io.cairn.testing.nodes.Links;
 import io.cairn.testing.nodes.Node;
@@ -32,6 +34,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Connects to the primary port and the discovery port of a standalone group. */
 class PrimaryPortIT {
@@ -97,6 +101,41 @@ class PrimaryPortIT {
         stranger.send(RawClient.request("GET", "counter") + RawClient.request("AUTH", "secret"));
         assertContains("NOAUTH", stranger.reply());
         assertEquals("+OK\r\n", stranger.reply());
+    }
+
+    /** {@code RelayIT} covers NIO. The event loops of the relay find the requests and the reset at once. */
+    @ParameterizedTest
+    @ValueSource(strings = {"epoll", "io_uring"})
+    @Tag("full")
+    void relaysThePipelineOfAClientThatClosesWithoutReading(String transport) throws Exception {
+        assumeTrue(Transport.of(transport).unavailability() == null, transport + " is not available");
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, "--io-transport", transport, "--io-threads", "1");
+        Node primary = create();
+        Node relay = nodes.get(1);
+        connect(relay.port()).call("PING");
+        CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        try (RawClient client = new RawClient(relay.primaryPort())) {
+            client.send(RawClient.request("PING"));
+            Await.await("the first reply", client::isAnswered);
+            relay.server()
+                    .sessions()
+                    .iterator()
+                    .next()
+                    .wire()
+                    .channel()
+                    .eventLoop()
+                    .execute(() -> {
+                        stopped.complete(true);
+                        closed.join();
+                    });
+            stopped.join();
+            client.send(RawClient.request("RPUSH", "list", "v".repeat(1000)).repeat(30));
+        } finally {
+            closed.complete(true);
+        }
+        primary.awaitReply("30", "LLEN", "list");
+        relay.awaitReply("group_relayed_clients:0", "INFO", "cluster");
     }
 
     @Test

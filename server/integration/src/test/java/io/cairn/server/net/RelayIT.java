@@ -14,6 +14,7 @@ import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.server.MockedPeers;
 import io.cairn.testing.server.RawClient;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.socket.SocketChannel;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -167,6 +168,33 @@ class RelayIT {
             assertEquals("request", client.readAll());
         }
         return sourcePort;
+    }
+
+    /** The client resets its connection, so that the relay cannot pass on a reply before it has read the requests. */
+    @Test
+    void passesOnAllInputOfAClientThatClosesWithoutReading() throws Exception {
+        RawClient client = connect(LOCAL);
+        accepted.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(512).maxMessagesPerRead(1));
+        Socket upstream = acceptWith("\0RELAY1L");
+        upstream.getOutputStream().write(new byte[] {RelayPreamble.ACCEPTED, '+'});
+        Await.await("the first reply", client::isAnswered);
+        String requests = "r".repeat(30_000);
+        CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+        CompletableFuture<Boolean> closed = new CompletableFuture<>();
+        accepted.eventLoop().execute(() -> {
+            stopped.complete(true);
+            closed.join();
+        });
+        try (client) {
+            stopped.join();
+            upstream.getOutputStream().write('+');
+            client.send(requests);
+        } finally {
+            closed.complete(true);
+        }
+        assertEquals(requests.length(), upstream.getInputStream().readAllBytes().length);
+        upstream.close();
+        Await.await("the relay ends", () -> relays.count() == 0 && relays.bufferedBytes() == 0);
     }
 
     @Test

@@ -36,7 +36,8 @@ public final class SecureClient implements AutoCloseable {
         in = new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
     }
 
-    static SSLContext context(Path directory, String name) throws GeneralSecurityException, IOException {
+    /** Returns the TLS context of such a client. */
+    public static SSLContext context(Path directory, String name) throws GeneralSecurityException, IOException {
         Configuration configuration = new Configuration();
         List<String> args = new ArrayList<>(TestAuthority.directives(directory, name));
         ConfigFile.load(configuration, args.toArray(String[]::new));
