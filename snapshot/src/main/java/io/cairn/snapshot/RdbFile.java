@@ -18,6 +18,7 @@ import java.io.InputStream;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
@@ -82,6 +83,18 @@ public final class RdbFile {
             deleteAfter(t, temporary);
             throw t;
         }
+    }
+
+    /** Durably renames a file by appending a suffix and the first unused number, and returns its new path. */
+    public static Path renameAside(Path file, String suffix) throws IOException {
+        Path target;
+        int number = 1;
+        do {
+            target = file.resolveSibling(file.getFileName() + suffix + number++);
+        } while (Files.exists(target, LinkOption.NOFOLLOW_LINKS));
+        Files.move(file, target);
+        LocalFiles.sync(file.toAbsolutePath().resolveSibling(""));
+        return target;
     }
 
     private static long write(Path file, RdbHeader header, RdbWriteOptions options, Content content)

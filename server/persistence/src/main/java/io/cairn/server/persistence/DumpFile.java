@@ -6,7 +6,6 @@ import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.recovery.SnapshotSource;
-import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -24,7 +23,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -138,13 +136,7 @@ public final class DumpFile implements SnapshotSource {
         if (!Files.exists(file) || Files.size(file) == 0 || known.isSaved(file) || known.isLoaded(file)) {
             return;
         }
-        Path kept;
-        int number = 1;
-        do {
-            kept = file.resolveSibling(file.getFileName() + ".not-loaded-" + number++);
-        } while (Files.exists(kept, LinkOption.NOFOLLOW_LINKS));
-        Files.move(file, kept);
-        LocalFiles.sync(file.resolveSibling(""));
+        Path kept = RdbFile.renameAside(file, ".not-loaded-");
         LOG.warn(
                 "renamed a dump file that this server has neither loaded nor saved; delete it if you do not need it file={}",
                 kept);
