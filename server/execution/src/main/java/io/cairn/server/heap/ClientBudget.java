@@ -91,6 +91,14 @@ public final class ClientBudget implements SharedHeap, AutoCloseable {
         return maxBytes;
     }
 
+    /**
+     * Whether the queued commands of one transaction are too large. They keep their reservations, which a client that is
+     * alone could otherwise extend without limit.
+     */
+    public boolean isTooMuchQueued(long bytes) {
+        return bytes > MIN_HELD_BYTES && bytes > maxBytes();
+    }
+
     /** Bytes reserved by clients. */
     public synchronized long takenBytes() {
         return takenBytes;

@@ -306,11 +306,18 @@ final class ClientRun {
         }
     }
 
-    /** Takes the next request; returns null if it is incomplete. */
+    /** Takes the next request; returns null if it is incomplete, or if the client is evicted instead. */
     private @Nullable ParsedRequest next() {
         releaseReservation();
         if (connection.session().transaction().isOpen()) {
             connection.account();
+            if (loop.heapBudget()
+                    .isTooMuchQueued(connection.session().transaction().heapBytes())) {
+                connection.end(
+                        "transaction exceeds the client heap limit (maxmemory-clients)",
+                        loop.counters().evictedClients);
+                return null;
+            }
         }
         ParsedRequest request = peek();
         reservation.taken();
