@@ -67,6 +67,10 @@ public record IndexSchema(
     /** The option under which FLAT or HNSW is found. */
     public static final String ALGORITHM = "ALGORITHM";
 
+    /** The option that leaves the existing keys out of an index of Redis. */
+    public static final String SKIP_INITIAL_SCAN = "SKIPINITIALSCAN";
+
+    private static final Set<String> COUNTED = Set.of("PREFIX", "STOPWORDS");
     private static final Set<String> VALUED = Set.of(
             "ON",
             "FILTER",
@@ -78,7 +82,7 @@ public record IndexSchema(
             "TEMPORARY",
             "INDEXALL");
     private static final Set<String> FLAGS = Set.of(
-            "SKIPINITIALSCAN",
+            SKIP_INITIAL_SCAN,
             "MAXTEXTFIELDS",
             "NOOFFSETS",
             "NOHL",
@@ -122,6 +126,26 @@ public record IndexSchema(
                 Collections.unmodifiableMap(options),
                 stopWords,
                 attributes(rest));
+    }
+
+    /** Returns valid arguments without a flag of the index. A prefix or field with the same name stays. */
+    public static List<String> withoutFlag(List<String> arguments, String flag) {
+        Deque<String> rest = new ArrayDeque<>(arguments);
+        List<String> kept = new ArrayList<>();
+        while (!upper(rest.peek()).equals("SCHEMA")) {
+            int from = arguments.size() - rest.size();
+            String option = upper(rest.remove());
+            if (COUNTED.contains(option)) {
+                counted(rest, option);
+            } else if (VALUED.contains(option)) {
+                value(rest, option);
+            }
+            if (!option.equals(flag)) {
+                kept.addAll(arguments.subList(from, arguments.size() - rest.size()));
+            }
+        }
+        kept.addAll(rest);
+        return kept;
     }
 
     private static List<Attribute> attributes(Deque<String> rest) {

@@ -28,11 +28,15 @@ final class SearchCodes {
 
     // The flags of an index.
     static final long STORES_ALL = 0x73;
+    static final long STORES_TERM_OFFSETS = 0x01;
+    static final long STORES_FIELDS = 0x02;
+    static final long STORES_BYTE_OFFSETS = 0x40;
     static final long HAS_STOP_WORDS = 0x08;
     static final long IS_WIDE = 0x80;
     static final long HAS_SYNONYMS = 0x100;
     static final long IS_TEMPORARY = 0x200;
     static final long HAS_PHONETIC = 0x400;
+    static final long SKIPS_INITIAL_SCAN = 0x1000;
     static final long HAS_FIELD_ALIAS = 0x4000;
     static final long HAS_VECTORS = 0x8000;
 

@@ -73,6 +73,15 @@ final class SearchReader {
             field(schema);
         }
         List<String> arguments = rule();
+        if ((flags & SearchCodes.SKIPS_INITIAL_SCAN) != 0) {
+            arguments.add(IndexSchema.SKIP_INITIAL_SCAN);
+        }
+        if ((flags & SearchCodes.STORES_TERM_OFFSETS) == 0) {
+            arguments.add("NOOFFSETS");
+        }
+        if ((flags & SearchCodes.STORES_FIELDS) == 0) {
+            arguments.add("NOFIELDS");
+        }
         if ((flags & SearchCodes.HAS_STOP_WORDS) != 0) {
             List<String> words = new ArrayList<>();
             for (long count = number(); count > 0; count--) {

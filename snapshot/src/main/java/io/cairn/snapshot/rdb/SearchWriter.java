@@ -78,12 +78,19 @@ final class SearchWriter {
         long flags = SearchCodes.STORES_ALL;
         flags |= schema.stopWords() == null ? 0 : SearchCodes.HAS_STOP_WORDS;
         flags |= schema.options().containsKey("TEMPORARY") ? SearchCodes.IS_TEMPORARY : 0;
+        flags |= schema.options().containsKey(IndexSchema.SKIP_INITIAL_SCAN) ? SearchCodes.SKIPS_INITIAL_SCAN : 0;
+        if (schema.options().containsKey("NOOFFSETS")) {
+            flags &= ~(SearchCodes.STORES_TERM_OFFSETS | SearchCodes.STORES_BYTE_OFFSETS);
+        }
         int texts = 0;
         for (IndexSchema.Attribute attribute : schema.attributes()) {
             texts += attribute.kind() == IndexSchema.Kind.TEXT ? 1 : 0;
             flags |= attribute.kind() == IndexSchema.Kind.VECTOR ? SearchCodes.HAS_VECTORS : 0;
             flags |= attribute.has("PHONETIC") ? SearchCodes.HAS_PHONETIC : 0;
             flags |= attribute.name().equals(attribute.identifier()) ? 0 : SearchCodes.HAS_FIELD_ALIAS;
+        }
+        if (schema.options().containsKey("NOFIELDS")) {
+            return flags & ~SearchCodes.STORES_FIELDS;
         }
         return flags | (texts > NARROW_TEXT_FIELDS ? SearchCodes.IS_WIDE : 0);
     }

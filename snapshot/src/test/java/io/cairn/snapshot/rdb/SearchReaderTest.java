@@ -1,5 +1,6 @@
 package io.cairn.snapshot.rdb;
 
+import java.util.Set;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -42,7 +43,7 @@ final class SearchReaderTest {
                 .raw(0xF7, 0x81)
                 .big(8, new ModuleId("ft_index0", version).bits())
                 .raw(2, 1);
-        add(rdb, 1, "docs\0", 8, 3);
+        add(rdb, 1, "docs\0", 0x7B, 3);
         add(rdb, "t\0", 1, "title\0", 1, 2, -1, 0, 2.0);
         add(rdb, "g\0", 0, 8, 1, 0, 3, "|");
         add(rdb, "v\0", 0, 16, 0, -1, 16, 2, 1, 1024, 0, 4, 2, 0);
@@ -95,6 +96,17 @@ final class SearchReaderTest {
         assertEquals(
                 List.of(new IndexDefinition("docs", List.of(arguments.split(" ")), List.of("current"))),
                 read(ofRedis(version)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SKIPINITIALSCAN", "NOOFFSETS", "NOFIELDS"})
+    void keepsAFlagThatAffectsResults(String flag) throws IOException {
+        IndexDefinition index = new IndexDefinition("i", List.of(flag, "SCHEMA", "f", "TEXT"), List.of());
+        IndexDefinition copy =
+                SearchReader.read(SearchWriter.write(List.of(index))).get(0);
+        assertEquals(
+                Set.of(flag, "SCORE", "LANGUAGE"),
+                IndexSchema.parse(copy.arguments()).options().keySet());
     }
 
     @Test

@@ -78,7 +78,7 @@ public final class ReplayedIndexCommands {
         return Arrays.stream(call.args()).skip(first).map(ByteText::of).toList();
     }
 
-    static void create(Call call) {
+    private static void create(Call call) {
         if (IndexDefinitions.find(call.batch(), text(call, 1)) == null) {
             IndexDefinitions.put(call.batch(), created(call));
         }

@@ -145,20 +145,39 @@ public final class SearchCommands {
         if (IndexDefinitions.all(call.batch()).size() >= MAX_INDEXES) {
             throw new CommandException("Maximum number of indexes (" + MAX_INDEXES + ") reached");
         }
-        check(call, ReplayedIndexCommands.created(call));
-        return change(call, ReplayedIndexCommands.CREATE, ReplayedIndexCommands::create);
+        IndexDefinition index = ReplayedIndexCommands.created(call);
+        check(call, index);
+        call.batch().needs().requireExclusive();
+        // Once the option is known to skip nothing it is removed, so a stored one marks an index that was not checked.
+        List<String> arguments = IndexSchema.withoutFlag(index.arguments(), IndexSchema.SKIP_INITIAL_SCAN);
+        if (!arguments.equals(index.arguments())) {
+            engine.get().requireNothingToSkip(call, null, index);
+        }
+        IndexDefinitions.put(call.batch(), new IndexDefinition(index.name(), arguments, List.of()));
+        call.propagate(
+                0,
+                Stream.concat(Stream.of(ReplayedIndexCommands.CREATE, index.name()), arguments.stream())
+                        .map(ByteText::bytes)
+                        .toArray(byte[][]::new));
+        return Reply.OK;
     }
 
     private Reply alter(Call call) {
         IndexDefinition index = index(call, 1, UNKNOWN);
-        int at = call.is(2, "skipinitialscan") ? 3 : 2;
+        boolean skipsScan = call.is(2, "skipinitialscan");
+        int at = skipsScan ? 3 : 2;
         if (!call.is(at, "schema")) {
             throw new CommandException("ALTER must be followed by SCHEMA");
         }
         if (!call.is(at + 1, "add")) {
             throw new CommandException("Unknown action passed to ALTER SCHEMA");
         }
-        check(call, ReplayedIndexCommands.altered(call, index));
+        IndexDefinition altered = ReplayedIndexCommands.altered(call, index);
+        check(call, altered);
+        if (skipsScan) {
+            call.batch().needs().requireExclusive();
+            engine.get().requireNothingToSkip(call, index, altered);
+        }
         return change(call, ReplayedIndexCommands.ALTER, ReplayedIndexCommands::alter);
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.command.search;
 
+import org.jspecify.annotations.Nullable;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Reply;
@@ -12,6 +13,13 @@ import io.cairn.server.command.Reply;
 public interface SearchEngine {
     /** Throws the error reply if a definition is invalid, or uses what is not supported. */
     void check(IndexDefinition index);
+
+    /**
+     * Throws the error reply unless SKIPINITIALSCAN has no effect on the current keys. The batch must be exclusive.
+     *
+     * @param former the definition before FT.ALTER, or null for FT.CREATE
+     */
+    void requireNothingToSkip(Call call, @Nullable IndexDefinition former, IndexDefinition index);
 
     /** Runs FT.SEARCH. */
     Reply search(Call call, IndexDefinition index);

@@ -1,5 +1,6 @@
 package io.cairn.server.search.index;
 
+import java.util.List;
 import static io.cairn.server.search.index.Docs.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -52,6 +53,28 @@ final class IndexReplicationIT {
         primary.text("FT.DROPINDEX", "docs", "DD");
         replica.awaitInSyncWith(primary);
         assertEquals("[] 0", replica.reply("FT._LIST") + " " + replica.reply("DBSIZE"));
+    }
+
+    @Test
+    void anIndexThatHadNothingToSkipDeletesItsKeysAfterARestartAndAPromotion() throws IOException {
+        Node primary = start();
+        Node replica = start();
+        replica.follow(primary);
+        Docs docs = new Docs(primary);
+        Docs copy = new Docs(replica);
+        copy.awaitInSyncWith(primary);
+        docs.line("HSET other colour red");
+        assertContains("keys to skip", docs.line("FT.CREATE docs SKIPINITIALSCAN SCHEMA colour TAG"));
+        assertEquals("OK", docs.line("FT.CREATE docs PREFIX 1 doc: SKIPINITIALSCAN SCHEMA colour TAG"));
+        docs.write(0, 3, "red");
+        copy.awaitInSyncWith(primary);
+        replica.promote();
+        primary.stop();
+        primary.start();
+        for (Docs each : List.of(docs, copy)) {
+            each.assertCount(3, "red");
+            assertEquals("OK [other]", each.line("FT.DROPINDEX docs DD") + " " + each.line("KEYS *"));
+        }
     }
 
     @Test

@@ -74,6 +74,11 @@ public final class PrefixScan {
         return keys;
     }
 
+    /** Returns the number of keys of any type that the scan has passed. */
+    public long scanned() {
+        return scanned;
+    }
+
     /** Returns the completed part, between 0 and 1. Any thread may call this. */
     double progress() {
         return progress;

@@ -1,5 +1,6 @@
 package io.cairn.server.search.request;
 
+import org.jspecify.annotations.Nullable;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.IndexSchema;
@@ -62,6 +63,11 @@ public final class Queries implements SearchEngine, AutoCloseable {
     @Override
     public void check(IndexDefinition index) {
         new Schema(index); // the constructor validates it
+    }
+
+    @Override
+    public void requireNothingToSkip(Call call, @Nullable IndexDefinition former, IndexDefinition index) {
+        InitialScan.requireNoEffect(call, former == null ? null : new Schema(former), new Schema(index));
     }
 
     @Override
@@ -244,7 +250,9 @@ public final class Queries implements SearchEngine, AutoCloseable {
 
     @Override
     public void deleteDocuments(Call call, IndexDefinition index) {
-        deletions.run(call, index, new Views(call, indexes, index).schema());
+        Schema schema = new Views(call, indexes, index).schema();
+        InitialScan.requireDeletable(schema);
+        deletions.run(call, index, schema);
     }
 
     /** Closes the cursors that have been idle for too long, or whose index is gone. */

@@ -1,5 +1,6 @@
 package io.cairn.server.search.request;
 
+import io.cairn.engine.entry.IndexDefinition;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -96,6 +97,14 @@ abstract class SearchNode {
     void create(String definition) throws IOException {
         succeed("FT.CREATE " + definition);
         awaitFiles();
+    }
+
+    /** Stores a definition without the checks for clients, as a replay does. */
+    void replay(String name, String arguments) {
+        node.batch().exclusively(() -> {
+            IndexDefinitions.put(node.batch(), new IndexDefinition(name, List.of(arguments.split(" ")), List.of()));
+            node.commit();
+        });
     }
 
     /** Waits until all indexes have all documents in their files. */
