@@ -414,7 +414,7 @@ class JsonDialectIT {
                     "[?@.*==1]",
                     "[?@..*!=2]",
                     "[?@.*]",
-                    "[?@[?@==$.a]]",
+                    "[?@[?@==1]]",
                     "[?@.a<$.a.*]"));
         }
         return path.toString();
@@ -428,7 +428,7 @@ class JsonDialectIT {
                 "CLEAR k p",
                 "SET k p v",
                 "SET k p v NX",
-                "SET k p [0.1234567] FPHA BF16",
+                "SET k p [0.1234567] FPHA FP64",
                 "MERGE k p v",
                 "MERGE k p {\"a\":null,\"c\":{\"d\":1}}",
                 "MSET k p v k p v",

@@ -47,6 +47,10 @@ final class Assignments {
                 at = skipFormat(call, at);
             }
         }
+        if (type != null && type != FloatType.F64 && !json.work.isReplayed()) {
+            // Redis keeps the type of such an array, and later computes and compares with it. Cairn has only doubles.
+            throw new CommandException("ERR FPHA is supported only with FP64");
+        }
         Assignment assignment = Assignment.parse(json, 1);
         return assign(json, type == null ? assignment : rounded(json, assignment, type), mode, "json.set")
                 ? Reply.OK

@@ -156,6 +156,10 @@ final class Comparisons {
         byte[] text = utf8(string, heap);
         boolean isFound = regex.isFoundIn(text, work);
         isExact &= regex.isExactFor(text);
+        if (!work.isReplayed() && regex.lacksTablesFor(text)) {
+            throw new CommandException("ERR the regular expression has a class or ignores case, and a string has a"
+                    + " character that is newer than its Unicode tables");
+        }
         areValid &= regex.isValid();
         heap.release();
         return isFound;

@@ -1,7 +1,6 @@
 package io.cairn.server.command.json;
 
 import static io.cairn.engine.entry.JsonDialect.CAIRN_1_1;
-import static io.cairn.engine.entry.JsonDialect.CURRENT;
 import static io.cairn.engine.entry.JsonDialect.EARLY_REDIS;
 
 import io.cairn.engine.entry.JsonDialect;
@@ -36,7 +35,7 @@ final class DialectRules {
         /** JSON.SET has the option FPHA. */
         ROUNDS_ARRAYS(null, CAIRN_1_1),
         /** In a filter within the path of another, {@code $} is the item that the outer one tests. Otherwise the root. */
-        REBINDS_ROOT(null, CAIRN_1_1, CURRENT);
+        REBINDS_ROOT(null, CAIRN_1_1);
 
         /** What versions of Redis disagree on, or null if they agree. */
         private final @Nullable String disputed;

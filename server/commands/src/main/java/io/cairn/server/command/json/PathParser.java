@@ -45,13 +45,14 @@ final class PathParser {
     private static final int QUOTED_BYTES = 40;
 
     private final byte[] text;
-    private final int maxNesting;
+    private final boolean isLimited;
     private int at;
     private int nesting;
+    private int filters; // the number of those that are open
 
-    private PathParser(byte[] text, int maxNesting) {
+    private PathParser(byte[] text, boolean isLimited) {
         this.text = text;
-        this.maxNesting = maxNesting;
+        this.isLimited = isLimited;
     }
 
     /**
@@ -67,7 +68,7 @@ final class PathParser {
         if (isLimited && text.length > MAX_BYTES) {
             throw new CommandException("ERR the path is longer than " + MAX_BYTES + " bytes");
         }
-        return new PathParser(text, isLimited ? MAX_NESTING : Integer.MAX_VALUE).path();
+        return new PathParser(text, isLimited).path();
     }
 
     private JsonPath path() {
@@ -101,8 +102,8 @@ final class PathParser {
     }
 
     private void nest() {
-        if (++nesting > maxNesting) {
-            throw new CommandException("ERR the path has more than " + maxNesting + " steps and parentheses");
+        if (++nesting > MAX_NESTING && isLimited) {
+            throw new CommandException("ERR the path has more than " + MAX_NESTING + " steps and parentheses");
         }
     }
 
@@ -138,7 +139,10 @@ final class PathParser {
             return new JsonPath.Wildcard();
         }
         if (take("?")) {
-            return new JsonPath.Filter(any());
+            filters++;
+            Step filter = new JsonPath.Filter(any());
+            filters--;
+            return filter;
         }
         if (isAtString()) {
             List<JsonValue> names = new ArrayList<>();
@@ -254,6 +258,10 @@ final class PathParser {
     }
 
     private Operand operand() {
+        if (peek() == '$' && filters > 1 && isLimited) {
+            // Redis reads it as the item that the outer filter tests, and the standard as the root.
+            throw new CommandException("ERR '$' in a nested filter is not supported");
+        }
         if (peek() == '@' || peek() == '$') {
             return new JsonPath.Query(text[at++] == '$', steps(new ArrayList<>()));
         }

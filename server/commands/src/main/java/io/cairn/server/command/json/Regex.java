@@ -5,6 +5,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.cairn.engine.keyspace.batch.HeapReservation;
 import io.cairn.server.command.CommandException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
@@ -35,6 +36,20 @@ final class Regex {
     private static final Pattern IGNORES_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
     private static final Pattern CHARACTER = Pattern.compile("(?s)\\\\x\\{0*([0-9a-fA-F]{1,6})\\}|\\\\?(.)");
 
+    /** Matches what the Unicode tables of RE2/J know. */
+    private static final Pattern ASSIGNED = Pattern.compile("[\\pL\\pM\\pN\\pP\\pS\\pZ\\pC]");
+
+    /** The tables have all characters before this one. */
+    private static final int FIRST_INCOMPLETE = 0x370;
+
+    private static final Pattern WORD_OR_DIGIT = Pattern.compile("\\\\[wWdD]");
+    private static final Pattern PROPERTY = Pattern.compile("\\\\[pP]");
+
+    /** These blocks have only pictographs, including any that are newer than the JDK. */
+    private static final int FIRST_EMOJI = 0x1F300;
+
+    private static final int LAST_EMOJI = 0x1FAFF;
+
     /** The errors of RE2/J that Rust has too: unbalanced brackets, a final backslash, and lookaround. */
     private static final Pattern COMMON_ERROR = Pattern.compile(
             "(?s)(missing closing|trailing backslash).*|.*internal error: stack underflow|[^:]*: \\(\\?<?[=!].*");
@@ -52,6 +67,8 @@ final class Regex {
     private final String source;
     private final long size;
     private final RegexDialect dialect;
+    private final boolean hasProperty;
+    private final boolean testsLetters;
     private @Nullable Pattern pattern;
     private boolean isInvalidInRedis;
 
@@ -64,6 +81,9 @@ final class Regex {
         if (IGNORES_CASE.matcher(source).find() && coversUnfoldable(source)) {
             throw new CommandException("ERR a regular expression that ignores case cannot cover U+1C80 to U+1C88");
         }
+        this.hasProperty = PROPERTY.matcher(source).find();
+        this.testsLetters = WORD_OR_DIGIT.matcher(source).find()
+                || IGNORES_CASE.matcher(source).find();
         this.dialect = new RegexDialect(size > MAX_REPLAYED_SIZE ? "" : source);
         String translated = dialect.translated();
         work.search((long) translated.length() * COMPILE_STEPS);
@@ -122,6 +142,22 @@ final class Regex {
     /** Returns whether Redis is known to give the same result. It accepts some expressions that RE2/J does not. */
     boolean isExactFor(byte[] utf8) {
         return (isValid() || isInvalidInRedis) && dialect.isExactFor(utf8);
+    }
+
+    /** Returns whether the result may depend on the class or case of a character that RE2/J does not know. */
+    boolean lacksTablesFor(byte[] utf8) {
+        return (hasProperty || testsLetters)
+                && new String(utf8, StandardCharsets.UTF_8)
+                        .codePoints()
+                        .anyMatch(point -> point >= FIRST_INCOMPLETE
+                                && (hasProperty || mayBeInWord(point))
+                                && !ASSIGNED.matches(Character.toString(point)));
+    }
+
+    private static boolean mayBeInWord(int point) {
+        return Character.isDefined(point)
+                ? Character.isUnicodeIdentifierPart(point) || Character.isAlphabetic(point)
+                : point < FIRST_EMOJI || point > LAST_EMOJI;
     }
 
     /** Returns an upper bound on the length of an expression whose counted repetitions are written out. */

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.entry.JsonDialect;
 import io.cairn.server.command.CommandScript;
 import io.cairn.server.command.ReplyTable;
 import io.cairn.server.resp.ReplyBuffer;
@@ -158,7 +159,8 @@ class JsonCommandsTest extends CommandScript {
                 JSON.GET k $[?@.t[*]=~'^b'].n => [2,3]
                 JSON.GET k $[?@.t[*]].n => [1,2,3]
                 JSON.GET k $[?@.n>$[1:3].n].n => [3,4]
-                JSON.GET k $[?@.t[?@==$[0].t[0]]].n => [1,2]
+                JSON.GET k $[?@.t[?@==$[0].t[0]]].n => -ERR '$' in a nested filter is not supported
+                JSON.GET k $[?@.t[?@=='a']&&@.n>$[0].n].n => [2]
                 JSON.GET k $..[?@>2] => [3,4]
                 JSON.GET k $[*].t[-7] => [`a`,`b`,`b`]
                 JSON.SET k $[-7].m 0 => +OK
@@ -178,7 +180,42 @@ class JsonCommandsTest extends CommandScript {
     }
 
     @Test
-    void roundsArraysOfNumbers() {
+    void refusesNarrowArraysOfAClient() {
+        check("""
+                JSON.SET k $ [3] FPHA FP16 => -ERR FPHA is supported only with FP64
+                JSON.SET k $ [3] FPHA BF16 => -ERR FPHA is supported only with FP64
+                JSON.SET k $ [3] FPHA FP32 => -ERR FPHA is supported only with FP64
+                JSON.SET k $ [3] NX FPHA FP64 => +OK
+                JSON.GET k => [3.0]
+                """);
+    }
+
+    /** The strings are a letter of Unicode 9, an emoji of Unicode 14, and an old letter. */
+    @Test
+    void refusesAClientToClassifyNewLetters() {
+        String refused = "-ERR the regular expression has a class or ignores case, and a string has a character that"
+                + " is newer than its Unicode tables";
+        check("""
+                JSON.SET k $ [[`\\ua7ae`],[`\\ud83e\\udd79`,`\\u5c71`]] => +OK
+                JSON.STRLEN k $[0][?@=~'\\w'] => REFUSED
+                JSON.DEL k $[0][?@=~'(?i)x'] => REFUSED
+                JSON.STRLEN k $[0][?@=~'^.$'] => *1 :3
+                JSON.STRLEN k $[1][?@=~'\\w'] => *1 :3
+                JSON.STRLEN k $[1][?@=~'\\p{So}'] => REFUSED
+                """.replace("REFUSED", refused));
+        replayAsRedis();
+        check("JSON.DEL k $[0][?@=~'(?i)x'] => :0\n");
+    }
+
+    private void replayAsRedis() {
+        node.batch().commit();
+        node.batch().mode().streaming(true);
+        node.batch().mode().replays(JsonDialect.REDIS);
+    }
+
+    @Test
+    void roundsTheArraysOfNumbersInAStream() {
+        replayAsRedis();
         check("""
                 JSON.SET k $ {`[1]`:[[1,4e3],[0.123456789,-1e-9],[]],`n`:0.123456789} FPHA fp16 => +OK
                 JSON.GET k => {`[1]`:[[1.0,4000.0],[0.1235,-0.0],[]],`n`:0.123456789}
