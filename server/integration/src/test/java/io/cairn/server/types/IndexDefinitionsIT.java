@@ -75,6 +75,23 @@ final class IndexDefinitionsIT {
     }
 
     @Test
+    void aReplicaAppliesSkipInitialScanAndLaterDeletesNoKeyThatRedisWouldKeep() throws IOException {
+        try (RunningServer server = RunningServer.start();
+                RespClient client = new RespClient(server.port());
+                ScriptedPrimary primary = new ScriptedPrimary(client)) {
+            primary.send("HSET old colour red size 1");
+            primary.send("_FT._CREATEIFNX docs SKIPINITIALSCAN SCHEMA colour TAG");
+            primary.send("_FT._ALTERIFNX docs SKIPINITIALSCAN SCHEMA ADD size NUMERIC");
+            primary.send("SET last 1");
+            Await.await("the stream is applied", () -> client.call("GET", "last") != null);
+            client.succeed("REPLICAOF", "NO", "ONE");
+            assertTrue(client.call("FT.DROPINDEX", "docs", "DD") instanceof RespClient.Failure refusal
+                    && refusal.message().contains("SKIPINITIALSCAN"));
+            assertEquals(1L, client.succeed("EXISTS", "old"));
+        }
+    }
+
+    @Test
     void areInRdbFilesOnlyOnRequest() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port());

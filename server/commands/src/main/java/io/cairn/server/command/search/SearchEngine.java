@@ -1,9 +1,9 @@
 package io.cairn.server.command.search;
 
-import org.jspecify.annotations.Nullable;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Reply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates schemas and answers queries. The caller has resolved the index and checked the permissions.

@@ -214,6 +214,26 @@ final class IndexRecoveryIT {
     }
 
     @Test
+    void slopAcrossFieldsWaitsForTheFilesOfAnEarlierVersionToBeReplaced() throws IOException {
+        Node node = add(Program.IN_PROCESS).start();
+        Docs docs = new Docs(node).write(0, 1, "red");
+        docs.line("FT.CREATE docs SCHEMA colour TEXT text TEXT");
+        Path current = docs.awaitIndexed().directories().get(0);
+        IndexDefinition definition =
+                IndexDefinitions.all(node.server().context().keyspace().store()).get(0);
+        node.stop();
+        Files.move(current, current.resolveSibling(Index.id(definition, 2)));
+
+        node.start("--min-free-disk-bytes", Long.toString(1L << 60)); // which pauses the build
+        Object[] slop = {"FT.SEARCH", "docs", "red word0", "SLOP", 0, "NOCONTENT"};
+        assertEquals("[1, doc:0]", docs.reply("FT.SEARCH", "docs", "red word0", "NOCONTENT"));
+        assertContains("paused", docs.reply(slop));
+        docs.text("CONFIG", "SET", "min-free-disk-bytes", 0);
+        assertEquals("[1, doc:0]", docs.pollIndexed().awaitIndexed().reply(slop));
+        assertEquals(List.of(current), docs.directories());
+    }
+
+    @Test
     @Tag("full")
     void aKeyThatTheHeapCannotAffordIsReportedAndIndexedWithALargerHeap() throws IOException {
         Node node = add(Program.CAIRN.withOptions("-Xmx48m")).start();
@@ -222,11 +242,11 @@ final class IndexRecoveryIT {
                 .mapToObj(i -> Integer.toString(i, Character.MAX_RADIX))
                 .collect(Collectors.joining(" "));
         docs.text("HSET", "doc:affordable", "text", words.substring(0, 550_000));
-        docs.text("HSET", "doc:largest", "text", words.substring(0, 2 << 20));
-        docs.text("HSET", "doc:too-large", "text", words.substring(0, (2 << 20) + 1));
+        docs.text("HSET", "doc:large", "colour", "red", "text", words);
         assertContains("unaffordable_keys=1", docs.pollIndexed().text("INFO", "search"));
         assertContains("severity=critical,code=index_incomplete", docs.text("INFO", "health"));
-        assertEquals("[1, doc:affordable]", docs.line("FT.SEARCH docs abc NOCONTENT"));
+        docs.assertCount(1, "red");
+        assertContains("in field text of the key doc:large", docs.line("FT.SEARCH docs abc NOCONTENT"));
         node.stop();
         node.program(Program.CAIRN.withOptions("-Xmx128m")).start();
         assertEquals("[2]", docs.line("FT.SEARCH docs abc LIMIT 0 0"));

@@ -1,6 +1,5 @@
 package io.cairn.server.search.index;
 
-import java.util.List;
 import static io.cairn.server.search.index.Docs.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -15,6 +14,7 @@ import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -37,7 +37,7 @@ final class AggregateIT {
         s.fill(30, n -> words("HSET ? n ?", "k" + n, n));
         assertEquals(31, ((List<?>) s.call("FT.AGGREGATE i * LOAD 1 n")).size());
         assertEquals(11, ((List<?>) s.call("FT.AGGREGATE i * SORTBY 1 @n")).size());
-        assertEquals("[30, [n, 21]]", s.text("FT.AGGREGATE i * SORTBY 1 @n FILTER @n>20 LIMIT 0 1"));
+        assertEquals("[9, [n, 21]]", s.text("FT.AGGREGATE i * FILTER @n>20 SORTBY 1 @n LIMIT 0 1"));
         try (RemoteSubject resp3 = s.connect()) {
             resp3.call("HELLO", "3");
             assertEquals(

@@ -16,6 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The arguments of FT.AGGREGATE. All properties of a key are loaded before the first step: those that LOAD names, and
@@ -36,8 +37,15 @@ public final class Plan {
     private static final int DEFAULT_ROWS_PER_READ = 1000;
     private static final long MAX_IDLE_MILLIS = 300_000;
 
-    /** Marks a SORTBY without MAX, whose bound depends on the steps that follow. */
-    private static final long NO_MAX = 0;
+    /** As in Redis, SORTBY and LIMIT without a GROUPBY between them are one step, at the position of the first. */
+    private static final class Arrangement {
+        @Nullable
+        List<Step.Key> keys;
+
+        long offset;
+        long count = DEFAULT_SORTED_ROWS;
+        boolean precedesFilter;
+    }
 
     /** A property of the key. One that only a step names has the form in which it is sorted. */
     record Load(Property property, boolean isImplicit) {}
@@ -49,6 +57,7 @@ public final class Plan {
     private final List<Step> steps = new ArrayList<>();
     private final Map<String, Load> loads = new LinkedHashMap<>();
     private final Set<String> known = new HashSet<>();
+    private @Nullable Arrangement arrangement;
     private boolean isGrouped;
     private boolean loadsAll;
     private boolean loadsMatchedTerms;
@@ -75,49 +84,31 @@ public final class Plan {
             known.add(SCORE);
         }
         clauses.forEach(Runnable::run);
-        sortBeforeLimits();
-        for (int i = 0; i < steps.size(); i++) {
-            if (steps.get(i) instanceof Step.Sort sort && sort.max() == NO_MAX) {
-                steps.set(i, new Step.Sort(sort.keys(), sortedRows(steps.subList(i + 1, steps.size()))));
-            }
-        }
     }
 
-    /** LIMIT and SORTBY without a GROUPBY between them are one step, which sorts first and uses the last LIMIT. */
-    private void sortBeforeLimits() {
-        for (int from = 0, to; from < steps.size(); from = to + 1) {
-            List<Step> rest = steps.subList(from, steps.size());
-            List<Step> stage = rest.subList(0, indexOf(Step.Group.class, rest));
-            int sort = indexOf(Step.Sort.class, stage);
-            List<Step> limits =
-                    stage.stream().filter(Step.Limit.class::isInstance).toList();
-            if (sort < stage.size() && !limits.isEmpty()) {
-                stage.subList(0, sort).removeIf(Step.Limit.class::isInstance);
-                if (indexOf(Step.Limit.class, stage) == stage.size()) {
-                    stage.add(indexOf(Step.Sort.class, stage) + 1, limits.get(limits.size() - 1));
-                }
-            }
-            to = from + stage.size();
+    /** Returns the arrangement since the last GROUPBY, or begins one at this step. */
+    private Arrangement arrangement() {
+        if (arrangement != null && arrangement.precedesFilter) {
+            // Redis would filter only the rows that remain after the step that follows the FILTER.
+            throw SearchErrors.unsupported("a FILTER between SORTBY and LIMIT, rather than before or after both,");
         }
+        if (arrangement == null) {
+            Arrangement begun = new Arrangement();
+            clauses.add(() -> addSteps(begun));
+            arrangement = begun;
+        }
+        return arrangement;
     }
 
-    /** Returns the index of the first step of a kind, or else the number of steps. */
-    private static int indexOf(Class<? extends Step> kind, List<Step> steps) {
-        return (int) steps.stream().takeWhile(step -> !kind.isInstance(step)).count();
-    }
-
-    /** Returns how many rows a SORTBY must keep for the next LIMIT, or the default if there is none. */
-    private static long sortedRows(List<Step> following) {
-        boolean isFiltered = false;
-        for (Step step : following) {
-            if (step instanceof Step.Limit limit) {
-                return isFiltered || limit.count() == 0 ? Long.MAX_VALUE : limit.offset() + limit.count();
-            } else if (step instanceof Step.Group || step instanceof Step.Sort) {
-                break;
-            }
-            isFiltered |= step instanceof Step.Filter;
+    private void addSteps(Arrangement arranged) {
+        List<Step.Key> keys = arranged.keys;
+        if (keys != null) {
+            keys.forEach(key -> use(key.name()));
         }
-        return DEFAULT_SORTED_ROWS;
+        if (keys != null && arranged.count > 0) {
+            steps.add(new Step.Sort(keys, arranged.offset + arranged.count));
+        }
+        steps.add(new Step.Limit(arranged.offset, arranged.count));
     }
 
     private void parse(String option, Arguments in) {
@@ -129,10 +120,13 @@ public final class Plan {
             case "FILTER" -> {
                 String text = in.next();
                 clauses.add(() -> steps.add(new Step.Filter(expression(text))));
+                if (arrangement != null) {
+                    arrangement.precedesFilter = true;
+                }
             }
             case "LIMIT" -> {
-                Step limit = new Step.Limit(in.number(0, Integer.MAX_VALUE), in.number(0, Long.MAX_VALUE / 2));
-                clauses.add(() -> steps.add(limit));
+                arrangement().offset = in.number(0, Integer.MAX_VALUE);
+                arrangement().count = in.number(0, Long.MAX_VALUE / 2);
             }
             case "HIGHLIGHT", "SUMMARIZE" -> throw SearchErrors.unsupported(option + " in FT.AGGREGATE");
             case "ADDSCORES" -> addsScores = true;
@@ -178,14 +172,18 @@ public final class Plan {
                 throw SearchErrors.of("MISSING ASC or DESC after sort field (" + word + ")");
             }
         }
-        long max = in.accept("max") ? in.number(0, Long.MAX_VALUE) : NO_MAX;
-        clauses.add(() -> {
-            keys.forEach(key -> use(key.name()));
-            steps.add(new Step.Sort(keys, max));
-        });
+        if (arrangement != null && arrangement.keys != null) {
+            arrangement = null; // Redis refuses a second SORTBY.
+        }
+        arrangement().keys = keys;
+        long max = in.accept("max") ? in.number(0, Long.MAX_VALUE) : 0;
+        if (max > 0) {
+            arrangement().count = Math.min(max, Long.MAX_VALUE / 2);
+        }
     }
 
     private void parseGroup(Arguments in) {
+        arrangement = null;
         List<String> words = limited(in.counted());
         for (String word : words) {
             if (!word.startsWith("@")) {

@@ -5,11 +5,13 @@ import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.server.search.query.Condition;
 import io.cairn.server.search.query.Keyword;
 import io.cairn.server.search.query.Query;
+import io.cairn.server.search.query.Undecided;
 import io.cairn.server.search.schema.Analyzer;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Numerals;
 import io.cairn.server.search.schema.Property;
+import io.cairn.server.search.schema.SearchErrors;
 import io.cairn.server.search.schema.StoredKey;
 import io.cairn.server.search.view.Heap;
 import io.cairn.server.search.view.Hit;
@@ -65,9 +67,7 @@ final class RowLoader {
                 ? row
                 : keys.<@Nullable Row>read(view.key(hit.doc()), stored -> {
                     Document changed = view.isCurrent(stored, keys) ? null : stored.document();
-                    if (changed != null
-                            && !(changed.isIndexed()
-                                    && Condition.matches(plan.query().condition(), changed, view.deadline()::check))) {
+                    if (changed != null && !stillMatches(changed)) {
                         return null;
                     }
                     try {
@@ -76,6 +76,14 @@ final class RowLoader {
                         throw new UncheckedIOException(e);
                     }
                 });
+    }
+
+    private boolean stillMatches(Document changed) {
+        if (!changed.omitted().isEmpty()
+                && Condition.matches(Undecided.of(view.schema(), plan.query()), changed, view.deadline()::check)) {
+            throw SearchErrors.omitted(changed.key(), changed.failure());
+        }
+        return changed.isIndexed() && Condition.matches(plan.query().condition(), changed, view.deadline()::check);
     }
 
     /** Returns null if the key has not been read, but is needed. */
@@ -145,6 +153,7 @@ final class RowLoader {
         for (Keyword keyword : Keyword.of(plan.query().condition())) {
             view.deadline().check();
             for (Field field : keyword.terms().fields()) {
+                document.require(field);
                 keyword.terms()
                         .found(document, field)
                         .forEach(term -> terms.add(term.replace(Analyzer.STEM_MARK, '+')));

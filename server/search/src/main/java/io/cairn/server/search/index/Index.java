@@ -49,6 +49,7 @@ public final class Index {
 
     private final IndexDefinition definition;
     private final String id;
+    private final boolean hasCurrentLayout;
     private final @Nullable Schema schema;
     private final Clock clock;
     private final LongAdder uses = new LongAdder();
@@ -70,10 +71,14 @@ public final class Index {
     private long failedNanos;
     private int failures;
 
-    /** {@code format} is the version in which the files were first written. */
-    Index(IndexDefinition definition, int format, Clock clock) {
+    /** Creates an index whose files have the current layout. */
+    Index(IndexDefinition definition, Clock clock) {
+        this(definition, Layout.LATEST_VERSION, clock);
+    }
+
+    /** {@code version} is that of the layout in which the files were first written. */
+    Index(IndexDefinition definition, int version, Clock clock) {
         this.definition = definition;
-        this.id = id(definition, format);
         this.clock = clock;
         closedNanos = clock.monotonicNanos();
         retryNanos = closedNanos;
@@ -84,6 +89,9 @@ public final class Index {
             problem = e.reply().replaceFirst("^ERR ", "");
         }
         schema = parsed;
+        int current = parsed == null ? version : Layout.version(parsed);
+        id = id(definition, Math.min(version, current));
+        hasCurrentLayout = version >= current;
     }
 
     // ---- transitions
@@ -215,6 +223,11 @@ public final class Index {
     static String id(IndexDefinition definition, int format) {
         String named = ByteText.of(definition.encode()) + (format == 1 ? "" : Integer.toString(format));
         return HexFormat.of().formatHex(Layout.sha256(ByteText.bytes(named)), 0, ID_BYTES);
+    }
+
+    /** Returns false for a predecessor whose files are those of an earlier release. */
+    public boolean hasCurrentLayout() {
+        return hasCurrentLayout;
     }
 
     /** Returns the name of the directory. */

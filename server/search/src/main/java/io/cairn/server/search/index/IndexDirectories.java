@@ -3,7 +3,7 @@ package io.cairn.server.search.index;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
-import io.cairn.server.search.lucene.CommitPoint;
+import io.cairn.server.search.lucene.Layout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -40,7 +40,7 @@ final class IndexDirectories {
     @Nullable
     Index findPredecessor(Index index, Clock clock) {
         for (IndexDefinition former : index.definition().history()) {
-            for (int format = 1; format <= CommitPoint.FORMAT; format++) {
+            for (int format = 1; format <= Layout.LATEST_VERSION; format++) {
                 String name = Index.id(former, format);
                 if (!name.equals(index.id()) && Files.isDirectory(directory.resolve(name))) {
                     return new Index(former, format, clock);

@@ -10,7 +10,6 @@ import io.cairn.engine.rows.MemoryPool;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.PeriodicTask;
-import io.cairn.server.search.lucene.CommitPoint;
 import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.Pin;
@@ -134,7 +133,7 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
     }
 
     private Index create(IndexDefinition definition) {
-        Index index = new Index(definition, CommitPoint.FORMAT, context.clock());
+        Index index = new Index(definition, context.clock());
         if (index.state() == Index.State.UNSUPPORTED) {
             LOG.warn(
                     "search index is kept but cannot be searched index={} reason=\"{}\"",

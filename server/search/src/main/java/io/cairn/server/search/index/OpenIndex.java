@@ -313,22 +313,22 @@ final class OpenIndex implements Closeable {
         DirectoryReader next = isBuilding() ? null : files.reader(pending.reader());
         try {
             if (next != null) {
-                unaffordableKeys = new StoredDocuments(next).unaffordableKeys().size();
+                unaffordableKeys = new StoredDocuments(next).incompleteKeys();
             }
         } finally {
             pending.indexed(writes, times, next);
         }
     }
 
-    /** The keys that were too large for the heap of an earlier process are read again. */
+    /** The keys that were too large for an earlier process are read again. */
     private void publishFirstReader() throws IOException {
         diskBytes = files.diskBytes();
         DirectoryReader first = Objects.requireNonNull(files.reader(null));
         try {
-            List<String> unaffordable = new StoredDocuments(first).unaffordableKeys();
-            unaffordableKeys = unaffordable.size();
+            StoredDocuments stored = new StoredDocuments(first);
+            unaffordableKeys = stored.incompleteKeys();
             if (files.start() != null) {
-                unaffordable.forEach(pending::retry);
+                stored.tooLargeKeys().forEach(pending::retry);
             }
         } catch (IOException | RuntimeException e) {
             IOUtils.closeWhileHandlingException(first);

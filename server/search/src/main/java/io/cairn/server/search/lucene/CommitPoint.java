@@ -29,7 +29,7 @@ public record CommitPoint(
         long wallMillis,
         @Nullable Build build) {
     /** The version that is written. Files of version 1 can be read and extended. */
-    public static final int FORMAT = 2;
+    private static final int FORMAT = 2;
 
     /** The position of a build: it has indexed {@code keys} keys, up to and including {@code lastKey}. */
     public record Build(long keys, String lastKey) {}

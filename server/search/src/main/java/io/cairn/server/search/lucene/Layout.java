@@ -2,6 +2,7 @@ package io.cairn.server.search.lucene;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexSchema.Kind;
+import io.cairn.server.search.schema.Analyzer;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Schema;
@@ -35,7 +36,7 @@ import org.apache.lucene.util.NumericUtils;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Lucene fields of a document. A change of this layout or of the analysis needs a new {@link CommitPoint#FORMAT},
+ * The Lucene fields of a document. A change of this layout or of the analysis needs a new {@link #version},
  * which rebuilds existing indexes.
  *
  * <pre>
@@ -45,19 +46,23 @@ import org.jspecify.annotations.Nullable;
  *   first-expiry    number   the same time; version 1 lacks it
  *   new-expiry      number   replaces that time after an {@linkplain Expiry update in place}
  *   fields-expire   point    when the first field of the hash expires
- *   failed, reason  term, bytes   instead of the following, if the key could not be indexed
- *   unaffordable    term     if it failed because the heap was too small
+ *   reason          bytes    why the key or one of its fields could not be indexed
+ *   failed          term     instead of the following, if the key has an invalid value
+ *   unaffordable    terms    the omitted fields, and the empty term if there are any
  *   fingerprint     number   the start of the SHA-256 of the indexed values; version 1 lacks it
  *   length          number   the weighted number of words, as the bits of a float
  *   max-frequency   number   the weighted frequency of the most frequent word, likewise; version 1 lacks it
  *   missing         terms    the absent fields with INDEXMISSING
- *   fN              the terms, points or vector of field N
- *   vN              its numbers, or its first string
+ *   fN              the terms, points or vector of field N; before version 3, the positions of each field start at 0
+ *   vN              its numbers, or the start of its first string
  * </pre>
  *
  * <p><i>Immutable.</i>
  */
 public final class Layout {
+    /** The highest {@link #version}. */
+    public static final int LATEST_VERSION = 3;
+
     /** The names of the fields that every schema has. */
     public static final String ID = "id";
 
@@ -66,13 +71,13 @@ public final class Layout {
     public static final String FIELDS_EXPIRE = "fields-expire";
     public static final String FAILED = "failed";
     public static final String REASON = "reason";
+    public static final String OMITTED = "unaffordable";
     public static final String LENGTH = "length";
     public static final String MAX_FREQUENCY = "max-frequency";
     public static final String MISSING = "missing";
 
     static final String FIRST_EXPIRY = "first-expiry";
     static final String NEW_EXPIRY = "new-expiry";
-    static final String UNAFFORDABLE = "unaffordable";
     static final String FINGERPRINT = "fingerprint";
 
     private static final int MAX_PLAIN_KEY_BYTES = 512;
@@ -80,6 +85,11 @@ public final class Layout {
     private static final FieldType TEXT = termsType(IndexOptions.DOCS_AND_FREQS_AND_POSITIONS);
 
     private Layout() {}
+
+    /** Returns the version of new files. Version 3 differs from 2 only if there are several TEXT fields. */
+    public static int version(Schema schema) {
+        return schema.textFields().size() > 1 ? LATEST_VERSION : 2;
+    }
 
     private static FieldType termsType(IndexOptions options) {
         FieldType type = new FieldType();
@@ -150,16 +160,17 @@ public final class Layout {
         }
         String failure = document.failure();
         if (failure != null) {
-            fields.add(exact(FAILED, term("")));
             fields.add(new BinaryDocValuesField(REASON, term(failure)));
-            if (document.isUnaffordable()) {
-                fields.add(exact(UNAFFORDABLE, term("")));
-            }
+            fields.add(exact(document.isIndexed() ? OMITTED : FAILED, term("")));
+        }
+        if (!document.isIndexed()) {
             return fields;
         }
         fields.add(new NumericDocValuesField(FINGERPRINT, fingerprint(document)));
         for (Field field : schema.fields()) {
-            if (document.has(field)) {
+            if (document.omitted().contains(field)) {
+                fields.add(exact(OMITTED, term(indexed(field))));
+            } else if (document.has(field)) {
                 add(field, document, streams, fields);
             } else if (field.has("INDEXMISSING")) {
                 fields.add(exact(MISSING, term(indexed(field))));
@@ -195,10 +206,10 @@ public final class Layout {
         } else {
             if (!field.has("NOINDEX")) {
                 fields.add(new org.apache.lucene.document.Field(
-                        name, streams.of(field, document.words(field)), field.kind() == Kind.TAG ? TAGS : TEXT));
+                        name, streams.of(field, document), field.kind() == Kind.TAG ? TAGS : TEXT));
             }
             if (field.hasColumn() && document.value(field) instanceof String value) {
-                fields.add(new BinaryDocValuesField(column(field), term(value)));
+                fields.add(new BinaryDocValuesField(column(field), term(Analyzer.cut(value))));
             }
         }
     }
@@ -207,9 +218,10 @@ public final class Layout {
     static final class Streams {
         private final Map<Field, WordStream> byField = new HashMap<>();
 
-        private TokenStream of(Field field, Words words) {
+        private TokenStream of(Field field, Document document) {
             WordStream stream = byField.computeIfAbsent(field, unused -> new WordStream(field.kind() == Kind.TEXT));
-            stream.words = words;
+            stream.words = document.words(field);
+            stream.firstPosition = stream.hasPositions ? document.firstPosition(field) : 0;
             return stream;
         }
     }
@@ -220,6 +232,7 @@ public final class Layout {
         private final BytesRef bytes = new BytesRef();
         private final boolean hasPositions;
         private @Nullable Words words;
+        private int firstPosition;
         private int next;
 
         WordStream(boolean hasPositions) {
@@ -242,7 +255,7 @@ public final class Layout {
             bytes.length = all.end(next) - bytes.offset;
             term.setBytesRef(bytes);
             increment.setPositionIncrement(
-                    hasPositions ? all.position(next) - (next == 0 ? -1 : all.position(next - 1)) : 1);
+                    hasPositions ? all.position(next) - (next == 0 ? -1 - firstPosition : all.position(next - 1)) : 1);
             next++;
             return true;
         }

@@ -89,15 +89,30 @@ public final class StoredDocuments {
         return doc;
     }
 
-    /** Returns the keys that were left out because the heap was too small for them. */
-    public List<String> unaffordableKeys() throws IOException {
+    /** Returns the number of keys with an omitted field. */
+    public int incompleteKeys() throws IOException {
+        int count = 0;
+        for (LeafReaderContext leaf : leaves) {
+            PostingsEnum docs = leaf.reader().postings(new Term(Layout.OMITTED, ""), PostingsEnum.NONE);
+            while (docs != null && nextLive(leaf.reader(), docs) != DocIdSetIterator.NO_MORE_DOCS) {
+                count++;
+            }
+        }
+        return count;
+    }
+
+    /** Returns the keys whose values were too large. Releases before 2.0 left them out altogether. */
+    public List<String> tooLargeKeys() throws IOException {
         List<String> found = new ArrayList<>();
         for (LeafReaderContext leaf : leaves) {
             LeafReader segment = leaf.reader();
-            PostingsEnum docs = segment.postings(new Term(Layout.UNAFFORDABLE, ""), PostingsEnum.NONE);
-            if (docs != null) {
-                BinaryDocValues keys = DocValues.getBinary(segment, Layout.KEY);
-                while (nextLive(segment, docs) != DocIdSetIterator.NO_MORE_DOCS && keys.advanceExact(docs.docID())) {
+            Bits live = segment.getLiveDocs();
+            BinaryDocValues reasons = DocValues.getBinary(segment, Layout.REASON);
+            BinaryDocValues keys = DocValues.getBinary(segment, Layout.KEY);
+            for (int doc = reasons.nextDoc(); doc != DocIdSetIterator.NO_MORE_DOCS; doc = reasons.nextDoc()) {
+                if ((live == null || live.get(doc))
+                        && Layout.text(reasons.binaryValue()).startsWith(Document.TOO_LARGE)
+                        && keys.advanceExact(doc)) {
                     found.add(Layout.text(keys.binaryValue()));
                 }
             }

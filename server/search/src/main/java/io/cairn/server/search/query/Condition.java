@@ -12,7 +12,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.ObjIntConsumer;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -162,13 +162,14 @@ public sealed interface Condition {
             return found;
         }
 
-        /** Passes on the field and position of each accepted term. */
-        default void eachPosition(Document document, ObjIntConsumer<Field> position) {
+        /** Passes on the position of each accepted term. */
+        default void eachPosition(Document document, IntConsumer position) {
             for (Field field : fields()) {
+                int first = document.firstPosition(field);
                 Words words = document.words(field);
                 for (int i = 0; i < words.size(); i++) {
                     if (accepts(field, words, i)) {
-                        position.accept(field, words.position(i));
+                        position.accept(first + words.position(i));
                     }
                 }
             }
@@ -307,6 +308,14 @@ public sealed interface Condition {
         @Override
         public boolean matches(Document document) {
             return !document.has(field);
+        }
+    }
+
+    /** Any of some fields is {@linkplain Document#omitted omitted}. */
+    record Omitted(List<Field> fields) implements Condition {
+        @Override
+        public boolean matches(Document document) {
+            return document.omitted().stream().anyMatch(fields::contains);
         }
     }
 

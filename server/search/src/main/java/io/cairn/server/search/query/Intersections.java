@@ -1,5 +1,6 @@
 package io.cairn.server.search.query;
 
+import io.cairn.server.search.schema.Schema;
 import io.cairn.server.search.schema.SearchErrors;
 import java.util.List;
 
@@ -8,13 +9,17 @@ final class Intersections {
     private Intersections() {}
 
     /** Returns the intersection of conditions whose words must be this close. */
-    static Condition of(List<Condition> parts, Closeness closeness) {
+    static Condition of(Schema schema, List<Condition> parts, Closeness closeness) {
         Condition.And all = new Condition.And(parts);
         if (closeness.equals(Closeness.ANY)
                 || parts.stream().filter(Intersections::hasWords).count() < 2) {
             return all;
         }
         requireDecidable(all, false);
+        schema.refuseWith("NOOFFSETS", "SLOP or INORDER");
+        if (Keyword.textFields(all).size() > 1) {
+            schema.requireContinuousPositions();
+        }
         return new Condition.Close(all, closeness);
     }
 

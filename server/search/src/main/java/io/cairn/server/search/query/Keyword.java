@@ -1,5 +1,6 @@
 package io.cairn.server.search.query;
 
+import io.cairn.server.search.schema.Field;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -19,6 +20,15 @@ public record Keyword(Condition.OnTerms terms, double weight, boolean isRequired
         List<Keyword> keywords = new ArrayList<>();
         collect(condition, 1, true, keywords);
         return keywords;
+    }
+
+    /** Returns the fields in which the words of a condition are looked up. */
+    static List<Field> textFields(Condition condition) {
+        return of(condition).stream()
+                .filter(keyword -> keyword.terms().isText())
+                .flatMap(keyword -> keyword.terms().fields().stream())
+                .distinct()
+                .toList();
     }
 
     private static void collect(Condition condition, double weight, boolean isRequired, List<Keyword> into) {

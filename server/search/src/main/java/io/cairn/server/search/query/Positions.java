@@ -1,13 +1,12 @@
 package io.cairn.server.search.query;
 
-import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.SearchErrors;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.ObjIntConsumer;
+import java.util.function.IntConsumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -26,8 +25,8 @@ public final class Positions<T> {
 
     /** The words of a document. */
     public interface Source<T> {
-        /** Passes on the fields and positions of the accepted terms, in any order. It is called once for equal terms. */
-        void each(T terms, ObjIntConsumer<Field> position);
+        /** Passes on the positions of the accepted terms, in any order. It is called once for equal terms. */
+        void each(T terms, IntConsumer position);
     }
 
     private final Source<T> source;
@@ -62,10 +61,10 @@ public final class Positions<T> {
 
     private long[] read(T terms) {
         LongStream.Builder found = LongStream.builder();
-        source.each(terms, (field, position) -> {
+        source.each(terms, position -> {
             step();
             requireFew(++readCount);
-            found.add(((long) field.ordinal() << Integer.SIZE) + position); // no slop spans two fields
+            found.add(position);
         });
         return found.build().sorted().toArray();
     }

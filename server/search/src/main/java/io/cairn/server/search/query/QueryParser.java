@@ -59,7 +59,7 @@ public final class QueryParser {
         this.schema = schema;
         this.options = options;
         this.in = new QueryScanner(text, options);
-        this.terms = new TermParser(in, options);
+        this.terms = new TermParser(schema, in, options);
     }
 
     /**
@@ -103,7 +103,7 @@ public final class QueryParser {
     }
 
     private Condition intersection(List<Condition> parts) {
-        return Intersections.of(parts, options.closeness());
+        return Intersections.of(schema, parts, options.closeness());
     }
 
     private static @Nullable Condition combine(
@@ -356,13 +356,13 @@ public final class QueryParser {
     }
 
     /** As in Redis, the attributes have no effect on an element that is not an intersection. */
-    private static @Nullable Condition withCloseness(@Nullable Condition element, Closeness closeness) {
+    private @Nullable Condition withCloseness(@Nullable Condition element, Closeness closeness) {
         if (element instanceof Condition.Weighted weighted && !weighted.isOptional()) {
             return new Condition.Weighted(
                     Objects.requireNonNull(withCloseness(weighted.part(), closeness)), weighted.weight(), false);
         }
         Condition plain = element instanceof Condition.Close close ? close.all() : element;
-        return plain instanceof Condition.And and ? Intersections.of(and.parts(), closeness) : element;
+        return plain instanceof Condition.And and ? Intersections.of(schema, and.parts(), closeness) : element;
     }
 
     /** Parses {@code =>{$name: value; ...}}, if it follows. */

@@ -4,6 +4,7 @@ import io.cairn.engine.entry.ByteText;
 import io.cairn.server.search.query.TermPattern.Wildcard;
 import io.cairn.server.search.schema.Analyzer;
 import io.cairn.server.search.schema.Field;
+import io.cairn.server.search.schema.Schema;
 import io.cairn.server.search.schema.SearchErrors;
 import io.cairn.server.search.schema.Stemmer;
 import io.cairn.server.search.schema.Words;
@@ -18,14 +19,17 @@ import org.jspecify.annotations.Nullable;
 /** Parses the elements of a query that look up terms: words, phrases, patterns and lists of tags. */
 final class TermParser {
     private static final int MAX_EDITS = 3;
+    private static final int MIN_AFFIX_BYTES = 2;
     private static final int MAX_PATTERN_BYTES = 512;
     private static final int MAX_PHRASE_WORDS = 1024;
 
+    private final Schema schema;
     private final QueryScanner in;
     private final QueryOptions options;
     private @Nullable Stemmer stemmer;
 
-    TermParser(QueryScanner in, QueryOptions options) {
+    TermParser(Schema schema, QueryScanner in, QueryOptions options) {
+        this.schema = schema;
         this.in = in;
         this.options = options;
     }
@@ -45,6 +49,9 @@ final class TermParser {
     /** Parses one element in TEXT fields. Returns null if it has only stop words. */
     @Nullable
     Condition text(List<Field> fields) {
+        if (!fields.isEmpty() && fields.size() < schema.textFields().size()) {
+            schema.refuseWith("NOFIELDS", "a search in some of the TEXT fields");
+        }
         if (in.peek() == '%') {
             return fuzzy(fields);
         }
@@ -56,13 +63,13 @@ final class TermParser {
         String value = isQuoted ? in.quoted() : in.word();
         String after = in.acceptHere("*") ? String.valueOf(Wildcard.ANY) : "";
         if (!before.isEmpty() || !after.isEmpty()) {
-            return similar(fields, Analyzer::lower, before + (isQuoted ? QueryScanner.unescape(value) : value) + after);
+            return affix(fields, Analyzer::lower, before + (isQuoted ? QueryScanner.unescape(value) : value) + after);
         }
         return value.isEmpty() ? empty(fields) : isQuoted ? phrase(fields, value) : word(fields, value);
     }
 
     private @Nullable Condition word(List<Field> fields, String value) {
-        String word = Analyzer.cut(Analyzer.lower(value));
+        String word = uncut(Analyzer.lower(value));
         if (options.analyzer().stopWords().contains(word)) {
             return null;
         }
@@ -75,6 +82,15 @@ final class TermParser {
             }
         });
         return parts.size() == 1 ? parts.get(0) : new Condition.Or(parts);
+    }
+
+    /** The index has only the start of a long term, which other terms may share. */
+    private static String uncut(String term) {
+        if (Analyzer.mayBeCut(term)) {
+            throw SearchErrors.of(
+                    "A word or tag in a query must be shorter than " + Analyzer.MAX_TERM_BYTES + " bytes");
+        }
+        return term;
     }
 
     private List<String> withStems(String word) {
@@ -90,8 +106,12 @@ final class TermParser {
         if (words.size() > MAX_PHRASE_WORDS) {
             throw SearchErrors.of("A phrase is limited to " + MAX_PHRASE_WORDS + " words");
         }
-        List<String> terms =
-                IntStream.range(0, words.size()).mapToObj(words::term).toList();
+        if (words.size() > 1) {
+            schema.refuseWith("NOOFFSETS", "a phrase");
+        }
+        List<String> terms = IntStream.range(0, words.size())
+                .mapToObj(i -> uncut(words.term(i)))
+                .toList();
         return terms.isEmpty()
                 ? null
                 : terms.size() == 1 ? new Condition.Terms(fields, terms) : new Condition.Phrase(fields, terms);
@@ -137,6 +157,13 @@ final class TermParser {
         return pattern.toString();
     }
 
+    /** Returns a prefix, suffix or part. As in Redis, one that is too short matches nothing. */
+    private static Condition affix(List<Field> fields, UnaryOperator<String> normalize, String pattern) {
+        return pattern.chars().filter(c -> c != Wildcard.ANY).count() < MIN_AFFIX_BYTES
+                ? Condition.NONE
+                : similar(fields, normalize, pattern);
+    }
+
     /** Normalizes the literal parts of a pattern. */
     private static Condition similar(List<Field> fields, UnaryOperator<String> normalize, String pattern) {
         StringBuilder normalized = new StringBuilder();
@@ -169,12 +196,14 @@ final class TermParser {
         do {
             boolean isWildcard = hasWildcard();
             String tag = isWildcard ? wildcard() : tag();
-            if (isWildcard || tag.indexOf(Wildcard.ANY) >= 0) {
+            if (isWildcard) {
                 parts.add(similar(fields, normalize, tag));
+            } else if (tag.indexOf(Wildcard.ANY) >= 0) {
+                parts.add(affix(fields, normalize, tag));
             } else if (tag.isEmpty()) {
                 parts.add(empty(fields));
             } else {
-                exact.add(Analyzer.cut(normalize.apply(tag)));
+                exact.add(uncut(normalize.apply(tag)));
             }
         } while (in.accept("|"));
         in.expect("}");
@@ -186,10 +215,19 @@ final class TermParser {
 
     private String tag() {
         StringBuilder tag = new StringBuilder(in.accept("*") ? String.valueOf(Wildcard.ANY) : "");
-        tag.append(in.hasQuote() ? QueryScanner.unescape(in.quoted()) : in.word());
+        List<String> words = new ArrayList<>(List.of(in.hasQuote() ? QueryScanner.unescape(in.quoted()) : in.word()));
         while (in.ahead(0) != '*' && in.hasWord()) {
-            tag.append(' ').append(in.word());
+            words.add(in.word());
         }
+        // Redis either drops the stop word, and so looks for another tag, or reports a syntax error.
+        if (!in.isModern()
+                && words.size() > 1
+                && words.stream()
+                        .map(Analyzer::lower)
+                        .anyMatch(options.analyzer().stopWords()::contains)) {
+            throw SearchErrors.of("Syntax error: a tag with a stop word needs escaped spaces, or DIALECT 2");
+        }
+        tag.append(String.join(" ", words));
         return (in.acceptHere("*") ? tag.append(Wildcard.ANY) : tag).toString();
     }
 }

@@ -1,6 +1,5 @@
 package io.cairn.server.search.request;
 
-import org.jspecify.annotations.Nullable;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.IndexSchema;
@@ -30,6 +29,7 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the FT commands from the indexes of a node.

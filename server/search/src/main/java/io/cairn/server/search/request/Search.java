@@ -5,6 +5,7 @@ import io.cairn.server.command.Doubles;
 import io.cairn.server.command.Reply;
 import io.cairn.server.search.aggregate.Values;
 import io.cairn.server.search.schema.Analyzer;
+import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Numerals;
 import io.cairn.server.search.schema.Property;
@@ -121,12 +122,18 @@ final class Search {
         if (sortBy == null || field == null) {
             return sortBy == null || Double.isNaN(hit.distance()) ? null : hit.distance();
         }
-        if (field.hasColumn()) {
-            return field.normalized(view.value(field, hit.doc()));
+        Object value = field.hasColumn() ? view.value(field, hit.doc()) : null;
+        if (field.hasColumn() && !(value instanceof String text && Analyzer.mayBeCut(text))) {
+            return field.normalized(value);
         }
-        return keys.<@Nullable String>read(view.key(hit.doc()), stored -> {
-            byte[] value = stored.property(sortBy, false);
-            return value == null ? null : Analyzer.cut(ByteText.of(value));
+        return keys.<@Nullable Object>read(view.key(hit.doc()), stored -> {
+            if (field.hasColumn()) {
+                Document document = stored.document();
+                new Heap(keys.call().batch().needs()).add(document.heapBytes());
+                return field.normalized(document.value(field));
+            }
+            byte[] whole = stored.property(sortBy, false);
+            return whole == null ? null : ByteText.of(whole);
         });
     }
 

@@ -82,7 +82,7 @@ final class Views {
             await(index, waitMillis);
         }
         source = former;
-        schema = former.schema().before(index.schema());
+        schema = former.schema().before(index.schema(), former.hasCurrentLayout());
         try {
             return query.apply(this);
         } catch (Schema.AddedFieldException needsSuccessor) {

@@ -24,12 +24,14 @@ public record Analyzer(String language, Set<String> stopWords) {
     /** Starts the term of a stem. No word contains it. */
     public static final char STEM_MARK = 1;
 
+    /** The length at which terms and sort keys are {@linkplain #cut cut}. */
+    public static final int MAX_TERM_BYTES = 4096;
+
     static final List<String> DEFAULT_STOP_WORDS =
             List.of(("a an and are as at be but by for if in into is it no not of on or"
                             + " such that the their then there these they this to was will with")
                     .split(" "));
 
-    private static final int MAX_TERM_BYTES = 4096;
     private static final int MIN_STEMMED_BYTES = 4;
 
     /** Keeps phrases from matching across the elements of an array. */

@@ -24,7 +24,8 @@ public final class Document {
     /** Indexing a text of short, distinct words takes this many times its size. */
     static final int INDEXING_FACTOR = 32;
 
-    static final String UNAFFORDABLE = "The indexed values exceed what the heap of this node can index";
+    /** How the reason begins if values are too large. The limit depends on the heap and on the release. */
+    public static final String TOO_LARGE = "The indexed values exceed";
 
     private static final int OVERHEAD_BYTES = 200;
 
@@ -35,6 +36,7 @@ public final class Document {
     private final Schema schema;
     private final @Nullable List<?> @Nullable [] values;
     private final @Nullable Words[] words; // a race only repeats the analysis
+    private final List<Field> omitted;
     private final @Nullable String failure;
     private final long expireAtMillis;
     private final long fieldsExpireAtMillis;
@@ -45,19 +47,21 @@ public final class Document {
 
     /**
      * @param row the key's meta row, or null if it does not exist or has another type
-     * @param values by field, its strings, numbers, places or vector; null without a row or after a failure
+     * @param values by field, its strings, numbers, places or vector; null without a row or if one is invalid
      */
     Document(
             String key,
             Schema schema,
             byte @Nullable [] row,
             @Nullable List<?> @Nullable [] values,
+            List<Field> omitted,
             @Nullable String failure,
             long valueBytes) {
         this.key = key;
         this.schema = schema;
         this.values = values;
         this.words = new Words[values == null ? 0 : values.length];
+        this.omitted = omitted;
         this.failure = failure;
         this.expireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.expireAtMillis(row));
         this.fieldsExpireAtMillis = row == null ? Long.MAX_VALUE : orNever(MetaRow.fieldsExpireAtMillis(row));
@@ -102,14 +106,21 @@ public final class Document {
         return values != null;
     }
 
-    /** Returns why the key could not be indexed, or null. */
+    /** Returns why the key or one of its fields could not be indexed, or null. */
     public @Nullable String failure() {
         return failure;
     }
 
-    /** Returns whether the key has failed only because the heap of this node is too small for it. */
-    public boolean isUnaffordable() {
-        return UNAFFORDABLE.equals(failure);
+    /** Returns the fields whose values exceed a limit. They have no values here, and no result may depend on them. */
+    public List<Field> omitted() {
+        return omitted;
+    }
+
+    /** Throws the error reply if a field is {@linkplain #omitted omitted}. */
+    public void require(Field field) {
+        if (omitted.contains(field)) {
+            throw SearchErrors.omitted(key, failure);
+        }
     }
 
     /** Returns the most heap that indexing the document can take. */
@@ -122,6 +133,9 @@ public final class Document {
         ByteBuffer word = ByteBuffer.allocate(Long.BYTES);
         LongConsumer add = number -> digest.update(word.putLong(0, number).array());
         add.accept(fieldsExpireAtMillis);
+        if (failure != null) {
+            digest.update(ByteText.bytes(failure));
+        }
         for (Field field : schema.fields()) {
             List<Object> all = values(field);
             add.accept(has(field) ? all.size() : -1);
@@ -202,6 +216,19 @@ public final class Document {
         return known;
     }
 
+    /** Returns the position at which a TEXT field begins. As in Redis, each continues the one before it in the schema. */
+    public int firstPosition(Field field) {
+        int position = 0;
+        for (Field earlier : schema.textFields()) {
+            if (earlier.equals(field)) {
+                break;
+            }
+            Words text = words(earlier);
+            position += text.size() == 0 ? 0 : text.position(text.size() - 1) + 1;
+        }
+        return position;
+    }
+
     /** Returns the weighted number of terms in all TEXT fields. */
     public float length() {
         double length = 0;
@@ -249,12 +276,13 @@ public final class Document {
         return (float) max;
     }
 
-    /** Returns the value for sorting: the smallest number, or the start of the first string. It is null if there is none. */
+    /** Returns the value for sorting: the smallest number, or the first string. It is null if there is none. */
     public @Nullable Object value(Field field) {
+        require(field);
         if (field.kind() == Kind.NUMERIC) {
             return numbers(field).isEmpty() ? null : Collections.min(numbers(field));
         }
         List<Object> all = values(field);
-        return !all.isEmpty() && all.get(0) instanceof String text ? Analyzer.cut(text) : null;
+        return !all.isEmpty() && all.get(0) instanceof String text ? text : null;
     }
 }

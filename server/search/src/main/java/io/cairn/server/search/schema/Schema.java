@@ -7,6 +7,7 @@ import io.cairn.engine.entry.IndexSchema.Kind;
 import io.cairn.engine.entry.ValueType;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -17,7 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A definition that is valid and fully supported. Options that only tune the index of Redis are accepted and ignored.
+ * A definition that is valid and fully supported. Options that only tune the index of Redis are accepted, and a query
+ * is {@linkplain #refuseWith refused} if they would change its matches there.
  *
  * <p><i>Immutable.</i>
  */
@@ -27,7 +29,7 @@ public final class Schema {
     private static final List<String> UNSUPPORTED =
             List.of("FILTER", "LANGUAGE_FIELD", "SCORE_FIELD", "PAYLOAD_FIELD", "TEMPORARY", IndexDefinition.SYNONYMS);
 
-    /** A query names a field that FT.ALTER has added to this schema, so only the altered index can answer it. */
+    /** A query needs a field that FT.ALTER has added, or newer files, so only the successor of an index can answer it. */
     public static final class AddedFieldException extends RuntimeException {
         private static final long serialVersionUID = 1;
 
@@ -41,9 +43,11 @@ public final class Schema {
     private final Map<String, Field> byName;
     private final Map<String, Field> alteredByName;
     private final List<Field> fields;
+    private final List<Field> fieldsByPriority;
     private final List<Field> textFields;
     private final Analyzer analyzer;
     private final double score;
+    private final boolean hasContinuousPositions;
 
     /**
      * Validates a definition.
@@ -53,6 +57,7 @@ public final class Schema {
     public Schema(IndexDefinition definition) {
         byName = new LinkedHashMap<>();
         alteredByName = Map.of();
+        hasContinuousPositions = true;
         try {
             declared = IndexSchema.parse(definition.arguments());
         } catch (IllegalArgumentException e) {
@@ -72,6 +77,10 @@ public final class Schema {
             }
         }
         fields = List.copyOf(byName.values());
+        fieldsByPriority = fields.stream()
+                .sorted(Comparator.comparing((Field field) -> field.kind() == Kind.TEXT)
+                        .thenComparing(field -> field.kind() == Kind.TAG))
+                .toList();
         textFields = fields.stream()
                 .filter(field -> field.kind() == Kind.TEXT && !field.has("NOINDEX"))
                 .toList();
@@ -90,20 +99,40 @@ public final class Schema {
         prefixes = disjoint(declared.prefixes());
     }
 
-    private Schema(Schema former, Schema altered) {
+    private Schema(Schema former, Schema altered, boolean hasContinuousPositions) {
+        this.hasContinuousPositions = hasContinuousPositions;
         declared = former.declared;
         prefixes = former.prefixes;
         byName = former.byName;
         alteredByName = altered.byName;
         fields = former.fields;
+        fieldsByPriority = former.fieldsByPriority;
         textFields = former.textFields;
         analyzer = former.analyzer;
         score = former.score;
     }
 
-    /** Returns a schema with the same fields that knows which ones an altered schema adds. */
-    public Schema before(Schema altered) {
-        return new Schema(this, altered);
+    /**
+     * Returns a schema with the same fields that knows which ones an altered schema adds.
+     *
+     * @param hasContinuousPositions whether its files have the {@linkplain Document#firstPosition current positions}
+     */
+    public Schema before(Schema altered, boolean hasContinuousPositions) {
+        return new Schema(this, altered, hasContinuousPositions);
+    }
+
+    /** Throws an {@link AddedFieldException} if the files count the positions of each field from 0. */
+    public void requireContinuousPositions() {
+        if (!hasContinuousPositions) {
+            throw new AddedFieldException("positions");
+        }
+    }
+
+    /** Throws the error reply if the index has an option with which Redis ignores a feature of the query. */
+    public void refuseWith(String option, String feature) {
+        if (declared.options().containsKey(option)) {
+            throw SearchErrors.unsupported(feature + " on an index with " + option);
+        }
     }
 
     private static List<byte[]> disjoint(List<String> all) {
@@ -149,6 +178,11 @@ public final class Schema {
     /** Returns all fields. */
     public List<Field> fields() {
         return fields;
+    }
+
+    /** Returns all fields with tags and then texts last, so that those of a large key are the ones to be omitted. */
+    List<Field> fieldsByPriority() {
+        return fieldsByPriority;
     }
 
     /** Returns the fields in which a word is looked up by default. */

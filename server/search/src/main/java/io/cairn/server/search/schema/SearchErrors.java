@@ -2,6 +2,7 @@ package io.cairn.server.search.schema;
 
 import io.cairn.engine.entry.ByteText;
 import io.cairn.server.command.CommandException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates the error replies of the FT commands. As in Redis, most have no error code.
@@ -21,6 +22,11 @@ public final class SearchErrors {
     /** Returns the error for a name that the results of a query do not have. */
     public static CommandException unknownProperty(String name) {
         return of("Property `" + name + "` not loaded nor in schema");
+    }
+
+    /** Returns the error for a result that depends on an {@linkplain Document#omitted omitted} field. */
+    public static CommandException omitted(String key, @Nullable String reason) {
+        return of("ERR The result depends on a value that is not indexed. " + reason + " of the key " + key);
     }
 
     /** Returns the refusal of a feature of Redis that Cairn does not have. */

@@ -34,11 +34,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 public final class StoredKey {
-    /** The most bytes that the indexed values of one key may have. */
-    private static final long MAX_INDEXED_BYTES = 2 << 20;
-
-    /** The most bytes that the heap of this node can index. Health reports the keys between the two limits. */
-    private static final long AFFORDABLE_BYTES = HeapLimit.SEARCH_DOCUMENT.bytes() / Document.INDEXING_FACTOR;
+    /** The most bytes that are indexed for one key. The upper bound limits how long it occupies the indexer. */
+    private static final long MAX_INDEXED_BYTES =
+            Math.min(16 << 20, HeapLimit.SEARCH_DOCUMENT.bytes() / Document.INDEXING_FACTOR);
 
     /** What a JSON value counts beyond its text, because each becomes several objects. */
     private static final int JSON_VALUE_BYTES = 32;
@@ -53,6 +51,15 @@ public final class StoredKey {
         private static final long serialVersionUID = 1;
 
         InvalidValueException(@Nullable String reason) {
+            super(reason, null, false, false);
+        }
+    }
+
+    /** Why a value that Redis would index is omitted. */
+    private static final class OmittedValueException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        OmittedValueException(@Nullable String reason) {
             super(reason, null, false, false);
         }
     }
@@ -86,12 +93,15 @@ public final class StoredKey {
 
     // ---- for the index
 
-    /** Extracts the fields. As in Redis, one invalid value keeps the whole key out of the index. */
+    /**
+     * Extracts the fields. As in Redis, one invalid value keeps the whole key out of the index. A value that exceeds a
+     * limit of Cairn is {@linkplain Document#omitted omitted}, and the other fields are indexed.
+     */
     public Document document() {
         // A hash whose fields have all expired no longer exists for clients.
         if (row == null
                 || (json == null && Hashes.hides(call.batch(), row) && Hashes.visible(call.batch(), row) == 0)) {
-            return new Document(key, schema, row, null, null, 0);
+            return new Document(key, schema, row, null, List.of(), null, 0);
         }
         Map<String, byte[]> scanned = json == null ? scan(row) : null;
         BatchNeeds needs = call.batch().needs();
@@ -103,24 +113,33 @@ public final class StoredKey {
         });
         indexedBytes = 0;
         try {
-            @Nullable List<?>[] values = new List<?>[schema.fields().size()];
-            for (Field field : schema.fields()) {
-                JsonSelector path = field.path();
-                values[field.ordinal()] = path == null ? hashValues(field, row, scanned) : jsonValues(field, path);
-            }
-            return new Document(key, schema, row, values, null, indexedBytes);
-        } catch (InvalidValueException | CommandException e) {
-            return new Document(
-                    key,
-                    schema,
-                    row,
-                    null,
-                    e instanceof CommandException refusal ? refusal.reply() : String.valueOf(e.getMessage()),
-                    0);
+            return extract(row, scanned);
+        } catch (InvalidValueException e) {
+            return new Document(key, schema, row, null, List.of(), e.getMessage(), 0);
         } finally {
             LargeRows.ask(outer);
             needs.heldBytes(heldBytes);
         }
+    }
+
+    private Document extract(byte[] meta, @Nullable Map<String, byte[]> scanned) {
+        @Nullable List<?>[] values = new List<?>[schema.fields().size()];
+        List<Field> omitted = new ArrayList<>(0);
+        String reason = null;
+        for (Field field : schema.fieldsByPriority()) {
+            JsonSelector path = field.path();
+            long before = indexedBytes;
+            try {
+                values[field.ordinal()] = path == null ? hashValues(field, meta, scanned) : jsonValues(field, path);
+            } catch (OmittedValueException | CommandException e) {
+                indexedBytes = before;
+                values[field.ordinal()] = List.of();
+                omitted.add(field);
+                reason = (e instanceof CommandException refusal ? refusal.reply() : e.getMessage()) + " in field "
+                        + field.name();
+            }
+        }
+        return new Document(key, schema, meta, values, omitted, reason, indexedBytes);
     }
 
     /** Reads the rows of a hash that {@link #document} needs, and keeps nothing. This is for a dry run. */
@@ -134,10 +153,7 @@ public final class StoredKey {
 
     private static void requireIndexable(long bytes) {
         if (bytes > MAX_INDEXED_BYTES) {
-            throw new InvalidValueException("The indexed values exceed " + MAX_INDEXED_BYTES + " bytes");
-        }
-        if (bytes > AFFORDABLE_BYTES) {
-            throw new InvalidValueException(Document.UNAFFORDABLE);
+            throw new OmittedValueException(Document.TOO_LARGE + " " + MAX_INDEXED_BYTES + " bytes");
         }
     }
 
@@ -176,9 +192,7 @@ public final class StoredKey {
     }
 
     private @Nullable List<?> hashValues(Field field, byte[] hash, @Nullable Map<String, byte[]> scanned) {
-        byte[] value = scanned == null
-                ? Hashes.get(call.batch(), hash, ByteText.bytes(field.identifier()))
-                : scanned.get(field.identifier());
+        byte[] value = scanned == null ? lookUp(field, hash) : scanned.get(field.identifier());
         if (value == null) {
             return null;
         }
@@ -187,6 +201,18 @@ public final class StoredKey {
                 field.kind() == Kind.VECTOR
                         ? vector(field, () -> field.space().decode(value))
                         : fromText(field, ByteText.of(value)));
+    }
+
+    private byte @Nullable [] lookUp(Field field, byte[] hash) {
+        try {
+            byte[] value = Hashes.get(call.batch(), hash, ByteText.bytes(field.identifier()));
+            requireIndexable(value == null ? 0 : value.length); // A row in memory is read without asking.
+            return value;
+        } catch (OmittedValueException tooLarge) {
+            // No number, place or vector is that long.
+            boolean mayBeValid = field.kind() == Kind.TEXT || field.kind() == Kind.TAG || !MetaRow.inRows(hash);
+            throw valid(mayBeValid, tooLarge, "Invalid value", field);
+        }
     }
 
     private static Object fromText(Field field, String text) {
@@ -211,6 +237,8 @@ public final class StoredKey {
     private static float[] vector(Field field, Supplier<float[]> decoding) {
         try {
             return decoding.get();
+        } catch (VectorSpace.TooLargeException e) {
+            throw new OmittedValueException("A component of the vector exceeds " + Float.MAX_VALUE);
         } catch (IllegalArgumentException e) {
             throw new InvalidValueException("Invalid vector in field " + field.name() + ": " + e.getMessage());
         }

@@ -94,6 +94,15 @@ public record VectorSpace(
         return (int) value;
     }
 
+    /** A valid vector of FLOAT64 has a component that the index cannot store. */
+    static final class TooLargeException extends IllegalArgumentException {
+        private static final long serialVersionUID = 1;
+
+        private TooLargeException(String reason) {
+            super(reason);
+        }
+    }
+
     /**
      * Decodes little-endian components, and {@linkplain #prepare prepares} them.
      *
@@ -123,7 +132,8 @@ public record VectorSpace(
         double squares = 0;
         for (double component : vector) {
             if (!Float.isFinite((float) component)) {
-                throw new IllegalArgumentException("vector has a component that is too large or not a number.");
+                String reason = "vector has a component that is too large or not a number.";
+                throw Double.isFinite(component) ? new TooLargeException(reason) : new IllegalArgumentException(reason);
             }
             squares += component * component;
         }

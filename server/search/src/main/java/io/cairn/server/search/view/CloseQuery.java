@@ -11,8 +11,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
-import java.util.function.ObjIntConsumer;
 import org.apache.lucene.index.LeafReader;
 import org.apache.lucene.index.PostingsEnum;
 import org.apache.lucene.search.ConstantScoreScorer;
@@ -73,11 +73,11 @@ final class CloseQuery extends SegmentQuery {
         });
     }
 
-    private static void read(Occurrences occurrences, int doc, ObjIntConsumer<Field> position) {
+    private static void read(Occurrences occurrences, int doc, IntConsumer position) {
         try {
             occurrences.visit(doc, (field, postings) -> {
                 for (int left = postings.freq(); left > 0; left--) {
-                    position.accept(field, postings.nextPosition());
+                    position.accept(postings.nextPosition());
                 }
             });
         } catch (IOException e) {

@@ -38,7 +38,7 @@ public final class Contents {
 
     private Contents() {}
 
-    /** Returns the keys that currently cannot be indexed. */
+    /** Returns the keys that currently cannot be indexed, or only in part. */
     public static Failures failures(View view) throws IOException {
         long count = 0;
         int last = -1;
@@ -70,6 +70,7 @@ public final class Contents {
 
     /** Returns the tags that some document has, in order. {@code reserve} receives the length of each. */
     public static Set<String> tags(View view, Field field, LongConsumer reserve) throws IOException {
+        Omissions.requireNone(view, field, reserve);
         Set<String> tags = new TreeSet<>();
         Postings all = new Translation(view, reserve).postings(Condition.ALL);
         for (LeafReaderContext leaf : all.leaves()) {

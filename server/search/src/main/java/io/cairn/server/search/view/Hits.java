@@ -39,6 +39,7 @@ public final class Hits {
         this.query = query;
         Translation translation = new Translation(view, reserve);
         try {
+            Omissions.requireDecided(view, query, reserve);
             postings = translation.postings(query.condition());
         } catch (IndexSearcher.TooManyClauses e) {
             throw new CommandException(

@@ -15,6 +15,7 @@ import org.apache.lucene.index.NumericDocValues;
 import org.apache.lucene.index.PostingsEnum;
 import org.apache.lucene.index.ReaderUtil;
 import org.apache.lucene.index.SortedNumericDocValues;
+import org.apache.lucene.index.Term;
 import org.apache.lucene.index.TermsEnum;
 import org.apache.lucene.search.DocIdSetIterator;
 import org.apache.lucene.util.BytesRef;
@@ -65,6 +66,13 @@ final class Segments {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** Returns whether a document has a term. */
+    boolean has(Term term, int doc) throws IOException {
+        LeafReaderContext leaf = leaves.get(ReaderUtil.subIndex(doc, leaves));
+        PostingsEnum docs = leaf.reader().postings(term, PostingsEnum.NONE);
+        return docs != null && docs.advance(doc - leaf.docBase) == doc - leaf.docBase;
     }
 
     private Column column(String name, int doc, Opener opener) throws IOException {

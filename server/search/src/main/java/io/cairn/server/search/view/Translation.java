@@ -77,9 +77,9 @@ final class Translation {
         return new Postings(view.reader(), query, view.hidden(), view.deadline());
     }
 
-    /** Returns the keys in the reader that could not be indexed. */
+    /** Returns the keys in the reader that could not be indexed, or have an omitted field. */
     Postings failures() throws IOException {
-        return postings(failed());
+        return postings(or(List.of(failed(), new TermQuery(new Term(Layout.OMITTED, "")))));
     }
 
     private static Query failed() {
@@ -164,6 +164,12 @@ final class Translation {
             return SegmentQuery.of(near, view.deadline());
         } else if (condition instanceof Condition.Missing missing) {
             return new TermQuery(new Term(Layout.MISSING, Layout.indexed(missing.field())));
+        } else if (condition instanceof Condition.Omitted omitted) {
+            return anyOf(
+                    Layout.OMITTED,
+                    omitted.fields().stream()
+                            .map(field -> Layout.term(Layout.indexed(field)))
+                            .toList());
         }
         return anyOf(
                 Layout.ID,

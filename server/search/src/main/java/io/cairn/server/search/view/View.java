@@ -14,6 +14,7 @@ import io.cairn.server.search.query.Target;
 import io.cairn.server.search.schema.Document;
 import io.cairn.server.search.schema.Field;
 import io.cairn.server.search.schema.Schema;
+import io.cairn.server.search.schema.SearchErrors;
 import io.cairn.server.search.schema.StoredKey;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +26,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.apache.lucene.index.IndexReader;
 import org.apache.lucene.index.MultiReader;
+import org.apache.lucene.index.Term;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,7 @@ public final class View implements AutoCloseable {
     private final List<Document> recent = new ArrayList<>();
     private @Nullable LaterWrites laterWrites;
     private boolean isDetached;
+    private boolean hasOmissions;
     private int[] hidden = {};
 
     private View(KeyReader keys, @Nullable Index index, IndexReader reader) {
@@ -105,14 +108,20 @@ public final class View implements AutoCloseable {
 
     private Document addRecent(KeyReader keys, String key, Heap heap) {
         Document document = keys.read(key, StoredKey::document);
-        recent.add(document);
+        addRecent(document);
         heap.add(document.heapBytes());
         return document;
+    }
+
+    private void addRecent(Document document) {
+        recent.add(document);
+        hasOmissions |= !document.omitted().isEmpty();
     }
 
     /** Returns false if the pending documents turn out to be too large. */
     private boolean readRecent(KeyReader keys, Index.Reading reading, List<byte[]> modified, boolean canWait)
             throws IOException {
+        hasOmissions = reader.getDocCount(Layout.OMITTED) > 0;
         Set<String> own = new LinkedHashSet<>();
         modified.stream().filter(schema::covers).forEach(key -> own.add(ByteText.of(key)));
         Heap heap = new Heap(keys.call().batch().needs());
@@ -137,7 +146,7 @@ public final class View implements AutoCloseable {
                 return false;
             }
             heap.add(known == null ? document.heapBytes() : 0);
-            recent.add(document);
+            addRecent(document);
             docs.add(write.doc(reader, segments::find));
         }
         for (String key : own) {
@@ -262,15 +271,29 @@ public final class View implements AutoCloseable {
         return document == null ? Objects.requireNonNull(segments.string(Layout.KEY, doc)) : document.key();
     }
 
-    /** Returns the {@linkplain Document#value value} of a field that {@linkplain Field#hasColumn has a column}. */
+    /** Returns the {@linkplain Document#value value} of a field that {@linkplain Field#hasColumn has a column}. A string may be cut. */
     public @Nullable Object value(Field field, int doc) throws IOException {
         Document document = recent(doc);
         if (document != null) {
             return document.value(field);
         }
-        return field.kind() == IndexSchema.Kind.NUMERIC
+        Object value = field.kind() == IndexSchema.Kind.NUMERIC
                 ? segments.number(Layout.column(field), doc)
                 : segments.string(Layout.column(field), doc);
+        if (value == null && hasOmissions && segments.has(new Term(Layout.OMITTED, Layout.indexed(field)), doc)) {
+            throw omitted(doc);
+        }
+        return value;
+    }
+
+    /** Returns whether a document may have an {@linkplain Document#omitted omitted} field. */
+    boolean hasOmissions() {
+        return hasOmissions;
+    }
+
+    /** Returns the error for a result that depends on an omitted field of a document of the reader. */
+    CommandException omitted(int doc) throws IOException {
+        return SearchErrors.omitted(key(doc), segments.string(Layout.REASON, doc));
     }
 
     /** Returns the distance of a document to a target, or NaN if it has no vector. */

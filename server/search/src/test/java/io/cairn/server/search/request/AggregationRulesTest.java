@@ -43,6 +43,12 @@ final class AggregationRulesTest extends SearchNode {
             * LIMIT 0 2 SORTBY 2 @n DESC # [4, [n, 8], [n, 3]]
             * LIMIT 0 1 SORTBY 2 @n DESC LIMIT 1 2 # [4, [n, 3], [n, 1]]
             * LIMIT 0 2 GROUPBY 1 @n LIMIT 0 1 SORTBY 2 @n DESC # [2, [n, 3]]
+            * LOAD 1 @n LIMIT 0 1 LIMIT 1 1 # [1, [n, 3]]
+            * SORTBY 2 @n DESC MAX 1 LIMIT 0 2 # [4, [n, 8], [n, 3]]
+            * SORTBY 2 @n DESC LIMIT 0 2 FILTER @n<8 # [4, [n, 3]]
+            * SORTBY 2 @n DESC MAX 2 SORTBY 1 @n # [2, [n, 3], [n, 8]]
+            * SORTBY 1 @n FILTER @n>1 LIMIT 0 1 # -ERR a FILTER between SORTBY and LIMIT, rather than before or after both, is not supported
+            * LIMIT 0 1 FILTER @n>1 SORTBY 1 @n # -ERR a FILTER between SORTBY and LIMIT, rather than before or after both, is not supported
             * SCORER TFIDF LIMIT 0 0 # [4]
             * SCORER DISMAX LIMIT 0 0 # [4]
             * SCORER DISMAX ADDSCORES # -ERR SCORER DISMAX is not supported

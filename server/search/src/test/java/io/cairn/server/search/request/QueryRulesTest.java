@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.entry.ByteText;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -52,6 +53,9 @@ final class QueryRulesTest extends SearchNode {
             `"hut stone"` DIALECT 1 #
             `"runs north"` DIALECT 1 # h1
             `lak*` DIALECT 1 # h2 h3
+            `l*` DIALECT 1 #
+            `*e | *a* | @tags:{r*}` DIALECT 2 #
+            `w'l*'` DIALECT 2 # h2 h3
             `*ake` DIALECT 1 # h2 h3
             `*ton*` DIALECT 1 # h1
             `%hat%` DIALECT 1 # h1 h2
@@ -157,23 +161,72 @@ final class QueryRulesTest extends SearchNode {
             HSET k2 t `fox of the red`
             HSET k3 t `red old fox often running` g x
             HSET k4 t red u fox
+            HSET k5 t `red hen` u `the owl fox`
             """;
         check(writes, () -> assertTable(this::matches, """
-            `red fox` SLOP -1 # k1 k2 k3 k4
-            `red fox` SLOP 0 # k1 k2
-            `red fox` SLOP 1 # k1 k2 k3
-            `red fox` INORDER # k1 k3 k4
+            `red fox` SLOP -1 # k1 k2 k3 k4 k5
+            `red fox` SLOP 0 # k1 k2 k4
+            `red fox` SLOP 1 # k1 k2 k3 k4
+            `red fox` SLOP 2 # k1 k2 k3 k4 k5
+            `hen owl` SLOP 0 INORDER # k5
+            `owl hen` INORDER #
+            `red fox` INORDER # k1 k3 k4 k5
             `fox red` SLOP 0 INORDER # k2
             `run re* %fix%` SLOP 1 # k1
             `run re* %fix%` SLOP 2 # k1 k3
             `red @g:{x} fox -blue` SLOP 0 DIALECT 2 # k1
-            `(red|old) fox` SLOP 0 INORDER # k1 k3
+            `(red|old) fox` SLOP 0 INORDER # k1 k3 k4
             `((red blue)|often) old` SLOP 0 #
-            `red ~often` SLOP 0 # k1 k2 k4
+            `red ~often` SLOP 0 # k1 k2 k4 k5
             `"old fox" often` SLOP 0 # k3
             `@t:(red fox)=>{$slop: 1; $inorder: true}` SLOP 0 # k1 k3
-            `-((red fox)=>{$slop: 0})` # k3 k4
+            `-((red fox)=>{$slop: 0})` # k3 k5
             """));
+    }
+
+    @Test
+    void refusesWhatAnIndexOfRedisWouldNotHaveStored() throws IOException {
+        create("i NOOFFSETS NOFIELDS SCHEMA t TEXT u TEXT g TAG");
+        succeed("HSET k t `red fox` g x");
+        assertReplies("FT.SEARCH i", """
+            `"red" fox @g:{x} @t|u:fox` NOCONTENT DIALECT 2 # [1, k]
+            `"red fox"` # -ERR a phrase on an index with NOOFFSETS is not supported
+            `red fox` SLOP 1 # -ERR SLOP or INORDER on an index with NOOFFSETS is not supported
+            @u:red # -ERR a search in some of the TEXT fields on an index with NOFIELDS is not supported
+            red INFIELDS 1 u # -ERR a search in some of the TEXT fields on an index with NOFIELDS is not supported
+            """);
+    }
+
+    @Test
+    void refusesATagThatRedisWouldShorten() throws IOException {
+        create("i SCHEMA g TAG");
+        succeed("HSET k1 g `far north of town`");
+        succeed("HSET k2 g of");
+        assertReplies("FT.SEARCH i", """
+            `@g:{far north of town}` # -Syntax error: a tag with a stop word needs escaped spaces, or DIALECT 2
+            `@g:{far north of town}` NOCONTENT DIALECT 2 # [1, k1]
+            `@g:{far\\ north\\ of\\ town}` NOCONTENT # [1, k1]
+            @g:{of} NOCONTENT # [1, k2]
+            """);
+    }
+
+    @Test
+    void doesNotConfuseValuesWithALongCommonPrefix() throws IOException {
+        String common = "x".repeat(5000);
+        create("i SCHEMA g TAG t TEXT s TEXT SORTABLE");
+        Runnable writes = () -> {
+            for (String key : List.of("b", "c", "a")) {
+                succeed("HSET ? g ? t ? s ?", key, common + key, common + key, common + key);
+            }
+        };
+        check(writes, () -> {
+            for (String field : List.of("g", "t", "s")) {
+                assertEquals("a b c", order("* SORTBY " + field));
+            }
+            for (String query : List.of("@g:{" + common + "a}", common + "a", "\"" + common + "a\"")) {
+                assertEquals("-A word or tag in a query must be shorter than 4096 bytes", text("FT.SEARCH i ?", query));
+            }
+        });
     }
 
     /** Among three keys, the idf of BM25 is 0.981 for a term of one and 0.470 for a term of two. That of TFIDF is 2 and 1. */
@@ -190,7 +243,7 @@ final class QueryRulesTest extends SearchNode {
             @g:{x} # [2, k1, 0.235, k2, 0.235]
             @g:{x|y} # [2, k2, 0.725, k1, 0.235]
             `~(@g:{y}=>{$weight: 2})` # [3, k2, 0.980, k1, 0, k3, 0]
-            `@g:{x} ~@g:{y*}` # [2, k2, 0.735, k1, 0.235]
+            `@g:{x} ~@g:{w'y*'}` # [2, k2, 0.735, k1, 0.235]
             fox SCORER TFIDF # [2, k2, 0.5, k1, 0.25]
             `red fox` SCORER TFIDF # [1, k1, 1.25]
             fox SCORER DOCSCORE # [2, k1, 0.5, k2, 0.5]

@@ -1,6 +1,5 @@
 package io.cairn.server.search.request;
 
-import io.cairn.engine.entry.IndexDefinition;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -10,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.entry.ByteText;
+import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.recovery.SnapshotSource;

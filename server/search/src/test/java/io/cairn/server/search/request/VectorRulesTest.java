@@ -49,7 +49,7 @@ final class VectorRulesTest extends SearchNode {
             succeed("HSET h v ?", bytes(tenth));
             succeed("HSET infinite v ?", bytes(infinity));
             succeed("JSON.SET j $ {\"v\":[0.1]}");
-            succeed("JSON.SET large $ {\"v\":[1e39]}");
+            succeed("JSON.SET invalid $ ?", type.equals("FLOAT64") ? "{\"v\":[]}" : "{\"v\":[1e39]}");
         };
         check(writes, () -> {
             for (String index : List.of("h", "j")) {
