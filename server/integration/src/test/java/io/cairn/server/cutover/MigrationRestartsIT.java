@@ -137,14 +137,16 @@ class MigrationRestartsIT {
     }
 
     @Test
-    void roleIsNotSavedIfTheConfigurationWouldOverrideIt() throws IOException {
+    void saveRoleFailsIfTheConfigurationWouldOverrideTheRole() throws IOException {
         Node former = cairn();
         Node node = cairn("--replicaof", "127.0.0.1", "" + former.port());
         assertEquals("OK", node.text("SAVEROLE"));
         node.follow(cairn());
         String reply = node.reply("SAVEROLE");
         assertTrue(reply.contains("'replicaof 127.0.0.1 " + former.port() + "'"), reply);
-        assertFalse(Files.exists(node.directory().resolve("REPLICAOF")));
+node.stop();
+node.start().awaitInfo("master_port:" + former.port());
+assertFalse(Files.exists(node.directory().resolve("REPLICAOF")));
     }
 
     @Test
