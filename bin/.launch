@@ -97,7 +97,7 @@ newest_home() {
     [ "$NEWEST" -gt 0 ]
 }
 
-# launch NAME ARGS...: replaces this process with "cairn ARGS...". NAME is cairn or the name of an alias.
+# launch NAME ARGS...: replaces this process with "cairn ARGS...". NAME is cairn or cairn-server.
 launch() {
     build_jar server/tools server/target/cairn-server.jar
     launch_from "$SERVER_JAR" "$@"

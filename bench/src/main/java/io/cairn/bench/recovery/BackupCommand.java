@@ -286,7 +286,7 @@ public final class BackupCommand extends Benchmark {
         String said = backup("restore", archive.toString(), dir.toString());
         Matcher found = LOG_BYTES.matcher(said);
         if (!found.find()) {
-            throw new IOException("cairn-backup did not report the WAL size: " + said);
+            throw new IOException("cairn backup did not report the WAL size: " + said);
         }
         Scratch.delete(dir);
         return Long.parseLong(found.group(1)) / 1e6;

@@ -21,7 +21,7 @@ import java.util.List;
 /**
  * Bulk-loads a dataset into Cairn by acting as its primary for one full resync.
  *
- * <p>The server loads the snapshot as {@code cairn-load} would. That tool reads only regular files, so it would need an
+ * <p>The server loads the snapshot as {@code cairn load} would. That tool reads only regular files, so it would need an
  * input file as large as the dataset.
  *
  * <p><i>Confined to the calling thread.</i>

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code bin/cairn-cluster} as a user would, on the jar that this build has made. */
+/** Runs {@code cairn cluster} as a user would, on the jar that this build has made. */
 class ClusterLauncherIT {
     private static final Path ROOT =
             Path.of(Objects.requireNonNull(System.getProperty("cairn.root"), "the build sets cairn.root"));
@@ -41,7 +41,7 @@ class ClusterLauncherIT {
 
     private Process run(Path output, String... words) throws IOException {
         List<String> command =
-                new ArrayList<>(List.of(ROOT.resolve("bin/cairn-cluster").toString()));
+                new ArrayList<>(List.of(ROOT.resolve("bin/cairn").toString(), "cluster"));
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
@@ -67,8 +67,10 @@ class ClusterLauncherIT {
     }
 
     private void assertRefused(String reason, String... words) throws Exception {
-        Result result = finish(words);
-        assertEquals(1, result.status(), result.output());
+assertFails(1, reason, words);
+}
+
+private void assertFails(int status, String reason, String... words) throws Exception { Result result = finish(words); assertEquals(status, result.status(), result.output());
         assertTrue(result.output().contains(reason), result.output());
     }
 
@@ -115,10 +117,10 @@ class ClusterLauncherIT {
 
     @Test
     void refusesInvalidArguments() throws Exception {
-        assertRefused("unknown argument", "begin");
-        assertRefused("--port needs a value", "--port");
-        assertRefused("--port must be a number", "--port", "none");
-        assertRefused("--port must be a number", "--port", "65000");
+        assertFails(2, "unknown argument", "begin");
+        assertFails(2, "--port needs a value", "--port");
+        assertFails(2, "--port must be a number", "--port", "none");
+        assertFails(2, "--port must be a number", "--port", "65000");
         Files.createDirectories(directory.resolve("data/letters"));
         assertRefused("is not empty", "--dir", "data");
     }

@@ -114,11 +114,11 @@ class LauncherIT {
     @Tag("full")
     void loadsAFileIntoTheGivenDirectory() throws Exception {
         Files.writeString(dir.resolve("commands"), "SET trail north");
-        String tool = ROOT.resolve("bin/cairn-load").toString();
-        Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool, "--dir", "data", "commands");
+        String tool = ROOT.resolve("bin/cairn").toString();
+        Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool, "load", "--dir", "data", "commands");
         assertEquals(0, loaded.status(), loaded.errors());
-        assertTrue(loaded.errors().startsWith("cairn-load: 1 key"), loaded.errors());
-        assertEquals(2, run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool).status());
+        assertTrue(loaded.errors().startsWith("cairn: 1 key"), loaded.errors());
+        assertEquals(2, run(dir, Map.of("CAIRN_NO_BUILD", "1"), tool, "load").status());
     }
 
     /** A heap that follows from the machine alone would be larger. */
@@ -127,9 +127,9 @@ class LauncherIT {
     void loadsWithinTheMemoryOfTheServersConfiguration() throws Exception {
         Files.writeString(dir.resolve("commands"), "SET trail north");
         Files.writeString(dir.resolve("cairn.conf"), "memory-budget 256mb\n");
-        String tool = ROOT.resolve("bin/cairn-load").toString();
+        String tool = ROOT.resolve("bin/cairn").toString();
         for (List<String> option : List.of(List.of("--config=cairn.conf"), List.of("--config", "cairn.conf"))) {
-            List<String> words = new ArrayList<>(List.of(tool, "--replace", "--dir", "data", "commands"));
+            List<String> words = new ArrayList<>(List.of(tool, "load", "--replace", "--dir", "data", "commands"));
             words.addAll(option);
             Result loaded = run(dir, Map.of("CAIRN_NO_BUILD", "1"), words.toArray(String[]::new));
             assertEquals(0, loaded.status(), loaded.errors());
@@ -367,8 +367,8 @@ class LauncherIT {
         Files.writeString(dir.resolve("java/release"), "JAVA_VERSION=\"17.0.1\"\n");
         Map<String, String> environment =
                 Map.of("CAIRN_JAVA_HOME", dir.resolve("java").toString());
-        String tool = ROOT.resolve("bin/cairn-backup").toString();
-        String words = "follow 127.0.0.1 1 archive -- --masterauth s3cret --timeout 9";
+        String tool = ROOT.resolve("bin/cairn").toString();
+        String words = "backup follow 127.0.0.1 1 archive -- --masterauth s3cret --timeout 9";
         Result result = run(dir, environment, (tool + " " + words).split(" "));
         assertTrue(result.output().matches("(?s)\\d+7\n.*"), result.output() + result.errors());
         assertTrue(result.output().endsWith(" archive -- (hidden) (hidden) --timeout 9\n"), result.output());

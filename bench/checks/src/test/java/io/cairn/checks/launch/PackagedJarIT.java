@@ -69,7 +69,7 @@ class PackagedJarIT {
             }
         }
         Files.writeString(directory.resolve("commands"), "SET loaded yes\n");
-        shell.run("cairn-load --dir primary commands");
+        shell.run("cairn load --dir primary commands");
         port = FreePort.find();
         tlsPort = FreePort.find();
         metricsPort = FreePort.find();
@@ -296,8 +296,8 @@ class PackagedJarIT {
         client.succeed("UNLINK", "precious");
         Await.await(
                 "the WAL is archived", () -> persistence("archive_lag_bytes").equals("0"));
-        shell.run("cairn-backup verify archive");
-        shell.run("cairn-backup restore archive restored --before 'UNLINK precious'");
+        shell.run("cairn backup verify archive");
+        shell.run("cairn backup restore archive restored --before 'UNLINK precious'");
         int restoredPort = FreePort.find();
         Shell.Job restored = startServer("restored", restoredPort, "");
         try (RespClient reader = new RespClient(restoredPort)) {
@@ -329,7 +329,7 @@ class PackagedJarIT {
             awaitText("cluster_state:ok", () -> source.text("CLUSTER", "INFO"));
             awaitText("cluster_state:ok", () -> target.text("CLUSTER", "INFO"));
             source.succeed("SET", "{06S}in-slot-0", "moved");
-            shell.run("cairn-rebalance -p " + ports[0] + " --drain 127.0.0.1:" + ports[0]);
+            shell.run("cairn rebalance -p " + ports[0] + " --drain 127.0.0.1:" + ports[0]);
             assertEquals("moved", target.text("GET", "{06S}in-slot-0"));
         }
         first.stop();

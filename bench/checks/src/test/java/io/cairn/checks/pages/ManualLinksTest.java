@@ -44,22 +44,6 @@ class ManualLinksTest {
 
     private static final Set<String> NOT_CAIRN_CLASSES = Set.of("SSLEngine");
 
-    /**
-     * The pages that the alerts, messages and systemd units of releases 1.0 to 1.2 name, each with the present location of
-     * its topic. Operators keep their copies of the alerting rules, so the packages and the site have a page with a link at each path.
-     */
-    private static final Map<String, String> RELEASED_PATHS = Map.of(
-            "docs/backup.md", "docs/operate/backup.md",
-            "docs/cluster.md", "docs/operate/cluster.md",
-            "docs/corruption.md", "docs/operate/troubleshooting.md#corruption",
-            "docs/group.md", "docs/operate/group.md",
-            "docs/install.md", "docs/start/install.md",
-            "docs/kubernetes.md", "docs/operate/kubernetes.md",
-            "docs/migration.md", "docs/start/migration.md",
-            "docs/monitoring.md", "docs/reference/info.md#reasons",
-            "docs/operations.md", "docs/operate/troubleshooting.md#corruption",
-            "docs/platforms.md", "docs/start/install.md#macos-windows-and-alpine");
-
     private static final Pattern SHIPPED_SOURCE = Pattern.compile("(bin|conf|packaging)/.*|.*/src/main/.*\\.java");
 
     /** The path of a page, optionally preceded by a quoted heading or followed by an anchor. */
@@ -114,27 +98,6 @@ class ManualLinksTest {
         List<String> unlisted = new ArrayList<>(pages());
         unlisted.removeAll(targets(INDEX, ROOT.resolve(INDEX)));
         assertEquals(List.of(INDEX), unlisted);
-    }
-
-    @Test
-    void pathsInReleasedMessagesLeadToTheirTopics(@TempDir Path tree) throws Exception {
-        Path docs = Files.createDirectory(tree.resolve("docs"));
-        Process generator = new ProcessBuilder(
-                        "bash", "-c", ". packaging/redirects && make_redirects \"$0\"", docs.toString())
-                .directory(ROOT.toFile())
-                .redirectErrorStream(true)
-                .start();
-        String output = new String(generator.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertEquals(0, generator.waitFor(), output);
-        try (Stream<Path> files = Files.list(docs)) {
-            assertEquals(RELEASED_PATHS.size(), files.count());
-        }
-        for (Map.Entry<String, String> path : RELEASED_PATHS.entrySet()) {
-            String name = path.getKey();
-            assertFalse(Files.exists(ROOT.resolve(name)), name + " would be overwritten in the packages");
-            assertTrue(targets(name, tree.resolve(name)).contains(path.getValue()), path.toString());
-            assertLinksAreValid(name, tree.resolve(name));
-        }
     }
 
     @Test

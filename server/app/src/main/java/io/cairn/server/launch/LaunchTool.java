@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The arguments are those of the program. The commands refer to them by position, and to the Java command as
  * {@code $JAVA}, so the shell never evaluates the text of an argument. The jar and the native libraries are those of
- * this JVM. The system property {@code cairn.program} is {@code cairn}, an alias such as {@code cairn-load}, or
- * the main class of a development tool. An alias passes its subcommand as the first argument.
+ * this JVM. The system property {@code cairn.program} is {@code cairn}, {@code cairn-server}, or the main class of a
+ * development tool. {@code cairn-server} passes {@code server} as the first argument.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -85,9 +85,7 @@ public final class LaunchTool {
         if (program.kind() == Program.Kind.SERVER) {
             return exec(List.of("-jar", jar), 1, args.size(), hidden);
         }
-        if (!name.equals("cairn")) {
-            options.add("-Dcairn.alias=" + name);
-        }
+        
         return tool(CAIRN, args.size(), hidden);
     }
 

@@ -89,7 +89,7 @@ final class CorruptionIT {
     private int cairn(Object... args) {
         out.reset();
         return Cairn.run(
-                Console.of("cairn", out, out),
+                Console.of(out, out),
                 Stream.of(args).map(String::valueOf).toArray(String[]::new));
     }
 

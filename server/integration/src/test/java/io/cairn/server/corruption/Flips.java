@@ -72,7 +72,7 @@ public final class Flips {
     public static String salvage(Path source, Path target) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         int status = Cairn.run(
-                Console.of("cairn", out, out), new String[] {"salvage", source.toString(), target.toString()});
+                Console.of(out, out), new String[] {"salvage", source.toString(), target.toString()});
         String text = out.toString(StandardCharsets.ISO_8859_1);
         assertTrue(status == (text.startsWith("lost") ? 3 : 0), text);
         return text;

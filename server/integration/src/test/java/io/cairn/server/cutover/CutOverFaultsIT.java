@@ -80,7 +80,7 @@ class CutOverFaultsIT {
 
     private CommandRun run(Participant.Observer observer, String answer, String... more) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Console console = Console.of("cairn", out, out);
+        Console console = Console.of(out, out);
         MigrateTool command = new MigrateTool(console, observer, new ByteArrayInputStream(answer.getBytes(UTF_8)));
         new CommandLine(command)
                 .parseArgs(Stream.concat(Stream.of("--no-scan", source.address(), target.address()), Stream.of(more))

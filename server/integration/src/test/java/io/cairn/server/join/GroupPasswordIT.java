@@ -111,7 +111,7 @@ class GroupPasswordIT {
     /** Restarts the node of one step right after it. Returns false if the command has fewer steps. */
     private boolean runWithFault(int step, boolean killsCommand, Object[] arguments) throws Exception {
         AtomicInteger left = new AtomicInteger(step);
-        GroupPasswordCommand command = new GroupPasswordCommand(Console.of("cairn", System.out, System.out), done -> {
+        GroupPasswordCommand command = new GroupPasswordCommand(Console.of(System.out, System.out), done -> {
             if (left.decrementAndGet() == 0) {
                 restartNodeOf(done);
                 if (killsCommand) {

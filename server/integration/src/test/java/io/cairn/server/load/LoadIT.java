@@ -35,7 +35,7 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares the data that {@code cairn-load} imports with what a real Redis loads from the same files. */
+/** Compares the data that {@code cairn load} imports with what a real Redis loads from the same files. */
 final class LoadIT {
     private final ByteArrayOutputStream told = new ByteArrayOutputStream();
 
@@ -48,7 +48,7 @@ final class LoadIT {
         for (Object arg : args) {
             all.add(arg.toString());
         }
-        return Cairn.run(Console.of("cairn", told, told), all.toArray(String[]::new));
+        return Cairn.run(Console.of(told, told), all.toArray(String[]::new));
     }
 
     private String told() {

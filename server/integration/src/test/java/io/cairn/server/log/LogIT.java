@@ -245,7 +245,7 @@ class LogIT {
             closed.close();
             ByteArrayOutputStream messages = new ByteArrayOutputStream();
             String[] arguments = {"log", server.directory().toString(), "--follow", "--from-offset", "0"};
-            assertEquals(0, Cairn.run(Console.of("cairn", closed, messages), arguments));
+            assertEquals(0, Cairn.run(Console.of(closed, messages), arguments));
             assertEquals(0, messages.size());
         }
     }

@@ -56,7 +56,7 @@ class ConfigCheckTest {
 
     private int run(String... args) {
         out.reset();
-        return Cairn.run(Console.of("cairn", out, messages), args);
+        return Cairn.run(Console.of(out, messages), args);
     }
 
     @Test

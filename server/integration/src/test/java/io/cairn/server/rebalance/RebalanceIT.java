@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs {@code cairn-rebalance} against a cluster, as an operator would. */
+/** Runs {@code cairn rebalance} against a cluster, as an operator would. */
 class RebalanceIT {
     private static final int KEYS = 3_000;
 
@@ -56,8 +56,7 @@ class RebalanceIT {
         Arrays.stream(args).map(Object::toString).forEach(all::add);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
-        Console console = new Console(
-                "cairn-rebalance", new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
+        Console console = new Console(new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
         int status = Cairn.run(console, all.toArray(String[]::new));
         return new Run(status, out.toString(UTF_8), messages.toString(UTF_8));
     }

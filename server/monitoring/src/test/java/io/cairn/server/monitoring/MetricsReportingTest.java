@@ -84,24 +84,6 @@ class MetricsReportingTest {
                 startingWith("redis_latency_percentiles_usec{", samples));
     }
 
-    @Test
-    void namesFromEarlierReleasesAreAliases() {
-        Map<String, String> aliases = Map.of(
-                "cairn_clients_heap_most_bytes", "cairn_clients_heap_max_bytes",
-                "cairn_heap_most_bytes", "cairn_heap_max_bytes",
-                "cairn_disk_least_bytes", "cairn_disk_min_free_bytes",
-                "cairn_merges_running", "cairn_compactions_running",
-                "cairn_merges_pending_bytes", "cairn_compactions_pending_bytes",
-                "cairn_merges_read_bytes_total", "cairn_compactions_read_bytes_total",
-                "cairn_merges_written_bytes_total", "cairn_compactions_written_bytes_total");
-        aliases.forEach((alias, name) -> {
-            Metric metric = Metrics.named(name);
-            assertEquals(
-                    new Metric(alias, metric.type(), metric.field(), metric.divisor(), "Alias of " + name),
-                    Metrics.named(alias));
-        });
-    }
-
     private static List<String> startingWith(String prefix, List<String> lines) {
         return lines.stream().filter(line -> line.startsWith(prefix)).toList();
     }

@@ -27,7 +27,7 @@ public record CommandRun(int status, String out, String messages) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         int status = Cairn.run(
-                Console.of("cairn", out, messages),
+                Console.of(out, messages),
                 Arrays.stream(args).map(Object::toString).toArray(String[]::new));
         return new CommandRun(status, out.toString(UTF_8), messages.toString(UTF_8));
     }

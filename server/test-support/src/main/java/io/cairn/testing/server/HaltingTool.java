@@ -58,6 +58,6 @@ public final class HaltingTool {
             }
         };
         CommandLines.discardServerLog();
-        System.exit(Cairn.run(Console.standard("cairn"), halting, Arrays.copyOfRange(args, 2, args.length)));
+        System.exit(Cairn.run(Console.standard(), halting, Arrays.copyOfRange(args, 2, args.length)));
     }
 }

@@ -46,30 +46,18 @@ public final class Cairn {
         if (!isServer) {
             CommandLines.discardServerLog();
         }
-        System.exit(run(Console.standard(System.getProperty("cairn.alias", "cairn")), Secrets.restore(args)));
+        System.exit(run(Console.standard(), Secrets.restore(args)));
     }
 
-    /**
-     * Runs a subcommand and returns its exit status. If the console is named after an alias such as {@code cairn-load},
-     * the subcommand, which is still the first argument, presents itself as a program of that name.
-     */
+    /** Runs a subcommand and returns its exit status. */
     public static int run(Console console, String... args) {
         return run(console, StepObserver.NONE, args);
     }
 
     /** Runs a subcommand with an observer of the steps of a load or a restore. */
     public static int run(Console console, StepObserver steps, String... args) {
-        if (console.tool().equals("cairn")) {
-            return commands(console, steps).execute(args);
-        }
-        CommandLine alias = subcommands(console, steps).stream()
-                .filter(command -> command.getCommandName().equals(args[0]))
-                .findFirst()
-                .orElseThrow();
-        return CommandLines.configure(alias, console)
-                .setExpandAtFiles(true) // as in the first release
-                .execute(Arrays.copyOfRange(args, 1, args.length));
-    }
+return commands(console, steps).execute(args);
+}
 
     /** The root command with all subcommands. */
     static CommandLine commands(Console console) {

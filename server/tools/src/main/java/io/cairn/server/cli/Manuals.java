@@ -19,7 +19,7 @@ public final class Manuals {
     /** Writes the files into the directory {@code args[0]}, in the layout of {@code /usr/local/share}. */
     public static void main(String[] args) throws IOException {
         Path share = Path.of(args[0]);
-        CommandLine root = Cairn.commands(Console.standard("cairn"));
+        CommandLine root = Cairn.commands(Console.standard());
         for (CommandSpec command : Declarations.tree(root.getCommandSpec()).toList()) {
             write(share.resolve("man/man1/" + command.qualifiedName("-") + ".1"), ManPage.text(command));
         }

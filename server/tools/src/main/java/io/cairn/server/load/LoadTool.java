@@ -158,7 +158,7 @@ public final class LoadTool implements Callable<Integer> {
 
     private void say(@Nullable String text) {
         ProgressLine line = progress;
-        String message = console.tool() + ": " + text;
+        String message = Console.PROGRAM + ": " + text;
         if (line == null) {
             console.messages().println(Printable.of(message));
         } else {

@@ -193,7 +193,7 @@ public final class RebalanceTool implements Callable<Integer> {
                 ProgressLine line =
                         new ProgressLine(console.messages(), () -> text(done.get(), all, startNanos, mover.now()))) {
             for (Move part : parts) {
-                mover.run(part, text -> line.line(console.tool() + ": " + text));
+                mover.run(part, text -> line.line(Console.PROGRAM + ": " + text));
                 done.addAndGet(PlanReport.sum(part.slots(), works));
             }
         }

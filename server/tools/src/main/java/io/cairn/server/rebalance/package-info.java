@@ -1,5 +1,5 @@
 /**
- * {@code bin/cairn-rebalance}: balances the primaries of a cluster. The entry point is
+ * {@code cairn rebalance}: balances the primaries of a cluster. The entry point is
  * {@link io.cairn.server.rebalance.RebalanceTool}; {@link io.cairn.server.rebalance.Plan} decides which slots move
  * where.
  */

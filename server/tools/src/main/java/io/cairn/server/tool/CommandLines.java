@@ -33,16 +33,12 @@ public final class CommandLines {
 
     private CommandLines() {}
 
-    /**
-     * Applies the conventions to a command and its subcommands, which must all have been added.
-     *
-     * @param console its name becomes the name of the command
-     */
+    /** Applies the conventions to a command and its subcommands, which must all have been added. */
     public static CommandLine configure(CommandLine line, Console console) {
-        line.setCommandName(console.tool());
+        
         declare(line);
         addOption(line.getCommandSpec(), OptionSpec.builder("-V", "--version").versionHelp(true), "Show the version");
-        line.getCommandSpec().version(console.tool() + " " + Version.text());
+        line.getCommandSpec().version(Console.PROGRAM + " " + Version.text());
 
         line.setOut(new PrintWriter(console.out(), true, StandardCharsets.UTF_8));
         line.setErr(new PrintWriter(console.messages(), true, StandardCharsets.UTF_8));

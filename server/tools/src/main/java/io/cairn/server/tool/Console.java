@@ -13,21 +13,20 @@ import java.util.Locale;
  * control characters are escaped.
  *
  * <p><i>Thread-safe.</i>
- *
- * @param tool its name
  */
-public record Console(String tool, PrintStream out, PrintStream messages) {
+public record Console(PrintStream out, PrintStream messages) {
+/** The name of the program, with which its messages begin. */
+public static final String PROGRAM = "cairn";
+
     /** A console that writes UTF-8 to two streams. */
-    public static Console of(String tool, OutputStream out, OutputStream messages) {
+    public static Console of(OutputStream out, OutputStream messages) {
         return new Console(
-                tool,
                 new PrintStream(out, true, StandardCharsets.UTF_8),
                 new PrintStream(messages, true, StandardCharsets.UTF_8));
     }
 
     /** The standard output and standard error of the process. */
-    public static Console standard(String tool) {
-        return of(tool, new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
+    public static Console standard() { return of( new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
     }
 
     /** Prints the result, or one element of a stream of results, as a line of {@link Json}. */
@@ -42,7 +41,7 @@ public record Console(String tool, PrintStream out, PrintStream messages) {
 
     /** Prints a message. */
     public void say(String text) {
-        messages.println(tool + ": " + Printable.of(text));
+        messages.println(PROGRAM + ": " + Printable.of(text));
     }
 
     /** Formats a size in MB, for a column of sizes. */

@@ -13,7 +13,7 @@ final class PasswordPrompt {
 
     /** {@link java.io.Console} is not used, because it is unavailable when standard output is a pipe. */
     static String read() throws IOException {
-        Console console = Console.standard("cairn");
+        Console console = Console.standard();
         boolean isTerminal = stty("-echo");
         Thread restore = Threads.create("restore-echo", () -> stty("echo"));
         if (isTerminal) {

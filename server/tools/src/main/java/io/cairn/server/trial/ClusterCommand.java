@@ -75,15 +75,8 @@ public final class ClusterCommand implements Callable<Integer> {
 
     /** The command. If an option is repeated, the last value counts. */
     public static CommandLine command(Console console) {
-        CommandLine line = new CommandLine(new ClusterCommand(console))
-                .setOverwrittenOptionsAllowed(true)
-                .addSubcommand(new CreateCommand(console))
-                .addSubcommand(new ResizeCommand(console));
-        if (console.tool().equals("cairn-cluster")) {
-            line.getCommandSpec().exitCodeOnInvalidInput(ExitStatus.FAILURE); // as in the first release
-        }
-        return line;
-    }
+return new CommandLine(new ClusterCommand(console)).setOverwrittenOptionsAllowed(true).addSubcommand(new CreateCommand(console)).addSubcommand(new ResizeCommand(console));
+}
 
     /** The values of the parameter, for shell completion. */
     static final class Actions implements Iterable<String> {

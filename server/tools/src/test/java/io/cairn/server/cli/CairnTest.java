@@ -29,10 +29,10 @@ class CairnTest {
 
     private record Run(int status, String out, String messages) {}
 
-    private static Run run(String program, String args) {
+    private static Run run(String args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
-        int status = Cairn.run(Console.of(program, out, messages), words(args));
+        int status = Cairn.run(Console.of(out, messages), words(args));
         return new Run(status, out.toString(UTF_8), messages.toString(UTF_8));
     }
 
@@ -47,7 +47,7 @@ class CairnTest {
     }
 
     private static CommandLine root() {
-        return Cairn.commands(Console.of("cairn", OutputStream.nullOutputStream(), OutputStream.nullOutputStream()));
+        return Cairn.commands(Console.of(OutputStream.nullOutputStream(), OutputStream.nullOutputStream()));
     }
 
     private static Stream<CommandSpec> commands() {
@@ -59,7 +59,7 @@ class CairnTest {
         return commands()
                 .map(command -> DynamicTest.dynamicTest(command.qualifiedName(), () -> {
                     String name = command.qualifiedName();
-                    Run help = run("cairn", name.substring("cairn".length()) + " --help");
+                    Run help = run(name.substring("cairn".length()) + " --help");
                     assertEquals(new Run(0, help.out(), ""), help);
                     assertTrue(help.out().startsWith("Usage: " + name), help.out());
                     assertTrue(help.out().contains("\nExit status:\n  0 "), help.out());
@@ -104,7 +104,7 @@ class CairnTest {
                 "migrate --check 127.0.0.1:1 127.0.0.1:1 " + uri);
         return Stream.concat(withOption, withParameters)
                 .map(line -> DynamicTest.dynamicTest(line, () -> {
-                    Run run = run("cairn", line);
+                    Run run = run(line);
                     assertEquals(2, run.status(), run.messages());
                     assertTrue(run.messages().contains("remove the database number"), run.messages());
                     assertFalse(run.messages().contains("secret"), run.messages());
@@ -115,11 +115,11 @@ class CairnTest {
     void reportsAUsageErrorInOneLine() {
         assertEquals(
                 new Run(2, "", "cairn: unknown argument stats (did you mean status?); see cairn --help\n"),
-                run("cairn", "stats"));
+                run("stats"));
         assertEquals(
-                new Run(2, "", "cairn: --port needs a value; see cairn status --help\n"), run("cairn", "status -p"));
+                new Run(2, "", "cairn: --port needs a value; see cairn status --help\n"), run("status -p"));
         for (String secret : List.of("--pasword=secret", "--pasword secret", "-u http://secret@h")) {
-            Run run = run("cairn", "status " + secret);
+            Run run = run("status " + secret);
             assertEquals(2, run.status());
             assertFalse(run.messages().contains("secret"), run.messages());
         }
@@ -127,20 +127,7 @@ class CairnTest {
 
     @Test
     void listsTheSubcommandsIfNoneIsGiven() {
-        assertEquals(new Run(2, "", run("cairn", "rdb --help").out()), run("cairn", "rdb"));
-    }
-
-    @Test
-    void aliasesKeepTheirNamesAndExitStatuses() {
-        for (String name : List.of("backup", "cluster", "load", "rebalance")) {
-            String alias = "cairn-" + name;
-            assertTrue(run(alias, name + " --help").out().startsWith("Usage: " + alias + " "), alias);
-            assertTrue(run(alias, name + " --version").out().startsWith(alias + " "), alias);
-            Run refused = run(alias, name + " --unheard-of");
-            assertEquals(name.equals("cluster") ? 1 : 2, refused.status(), alias);
-            assertTrue(refused.messages().startsWith(alias + ": "), refused.messages());
-        }
-        assertEquals(2, run("cairn", "cluster --unheard-of").status());
+        assertEquals(new Run(2, "", run("rdb --help").out()), run("rdb"));
     }
 
     @Test

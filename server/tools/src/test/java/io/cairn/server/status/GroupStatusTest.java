@@ -31,7 +31,7 @@ class GroupStatusTest {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         StatusText.print(
                 GroupStatus.of(NodeStatus.of("node:0", InfoFields.parse(infos[0])), addresses, answers),
-                Console.of("cairn", out, out));
+                Console.of(out, out));
         return out.toString(UTF_8).strip();
     }
 

@@ -52,7 +52,7 @@ class NodeStatusTest {
 
     private static String text(String info) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        StatusText.print(NodeStatus.of("here:1", InfoFields.parse(info)), Console.of("cairn", out, out));
+        StatusText.print(NodeStatus.of("here:1", InfoFields.parse(info)), Console.of(out, out));
         return out.toString(UTF_8);
     }
 

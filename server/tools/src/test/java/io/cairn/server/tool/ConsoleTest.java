@@ -10,7 +10,7 @@ class ConsoleTest {
     @Test
     void aNameCanNeitherControlTheTerminalNorAddALine() {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        Console console = Console.of("cairn", out, out);
+        Console console = Console.of(out, out);
         String name = "\u00e9\u001b[31m\r\n\u009b" + (char) 0x202e;
         console.say(name);
         console.line(name);

@@ -83,7 +83,7 @@ final class FullDiskIT {
         String said = run.messages().strip();
         String reason = said.substring(said.lastIndexOf('\n') + 1);
         assertEquals(1, run.status(), said);
-        assertTrue(reason.startsWith("cairn-backup: ") && reason.contains(where.toString()), said);
+        assertTrue(reason.startsWith("cairn: ") && reason.contains(where.toString()), said);
         assertTrue(reason.contains("too little free space") || reason.contains("No space left on device"), said);
         assertFalse(said.contains("\tat "), said);
     }

@@ -221,7 +221,7 @@ final class SilentFailuresIT {
     void everySubcommandHasHelp() {
         for (String name :
                 List.of("take", "flush", "claim", "list", "verify", "prune", "show", "restore", "export", "follow")) {
-            assertTrue(ToolRun.succeed(name, "--help").startsWith("Usage: cairn-backup " + name), name);
+            assertTrue(ToolRun.succeed(name, "--help").startsWith("Usage: cairn backup " + name), name);
         }
     }
 }

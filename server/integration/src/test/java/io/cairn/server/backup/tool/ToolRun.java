@@ -2,13 +2,15 @@ package io.cairn.server.backup.tool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.stream.Stream;
+import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.Arrays;
 
 /**
- * One in-process run of {@code cairn-backup} and its output.
+ * One in-process run of {@code cairn backup} and its output.
  *
  * <p><i>Immutable.</i>
  */
@@ -18,9 +20,8 @@ public record ToolRun(int status, String out, String messages) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         Console console =
-                new Console("cairn-backup", new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
-        int status = BackupTool.run(
-                console, Arrays.stream(args).map(Object::toString).toArray(String[]::new));
+                new Console(new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
+        int status = Cairn.run(console, Stream.concat(Stream.of("backup"), Arrays.stream(args).map(Object::toString)).toArray(String[]::new));
         return new ToolRun(status, out.toString(UTF_8), messages.toString(UTF_8));
     }
 

@@ -9,7 +9,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * {@code cairn backup}, also run as {@code cairn-backup}: takes, lists, verifies, prunes and restores backups.
+ * {@code cairn backup}: takes, lists, verifies, prunes and restores backups.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -20,12 +20,6 @@ import picocli.CommandLine.Command;
 @Examples({"cairn backup take /backups/cairn", "cairn backup list /backups/cairn"})
 public final class BackupTool {
     private BackupTool() {}
-
-    /** Runs the tool; returns its exit status. */
-    static int run(Console console, String... args) {
-        return CommandLines.configure(commands(console, StepObserver.NONE), console)
-                .execute(args);
-    }
 
     /** The command with its subcommands. */
     public static CommandLine commands(Console console, StepObserver steps) {

@@ -25,7 +25,7 @@ final class ProgressDisplay implements Restorer.Listener, AutoCloseable {
 
     @Override
     public void say(String message) {
-        line.line(console.tool() + ": " + message);
+        line.line(Console.PROGRAM + ": " + message);
     }
 
     @Override

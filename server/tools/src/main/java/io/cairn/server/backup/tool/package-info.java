@@ -1,5 +1,5 @@
 /**
- * {@code bin/cairn-backup}: the command-line tool for backups. The entry point is
+ * {@code cairn backup}: the command-line tool for backups. The entry point is
  * {@link io.cairn.server.backup.tool.BackupTool}; each subcommand is a class.
  */
 @NullMarked
