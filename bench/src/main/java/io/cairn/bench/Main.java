@@ -5,30 +5,18 @@ import io.cairn.bench.cluster.GroupCommand;
 import io.cairn.bench.commands.CommandsCommand;
 import io.cairn.bench.compare.CompareCommand;
 import io.cairn.bench.compare.EventLoopsCommand;
-import io.cairn.bench.compare.LargeCommand;
 import io.cairn.bench.pages.PagesCommand;
 import io.cairn.bench.process.SlowDisk;
-import io.cairn.bench.recovery.BackupCommand;
-import io.cairn.bench.recovery.FirstSecondsCommand;
-import io.cairn.bench.recovery.FullSyncCommand;
-import io.cairn.bench.recovery.HandoverCommand;
-import io.cairn.bench.recovery.PartialSyncCommand;
-import io.cairn.bench.recovery.RepairCommand;
 import io.cairn.bench.recovery.RestartCommand;
-import io.cairn.bench.recovery.SynchronousCommand;
 import io.cairn.bench.release.ReportCommand;
 import io.cairn.bench.scale.ApplicationsCommand;
-import io.cairn.bench.scale.EvictionCommand;
 import io.cairn.bench.scale.LocksCommand;
 import io.cairn.bench.scale.ScaleCommand;
 import io.cairn.bench.scale.SearchCommand;
-import io.cairn.bench.scale.SlowDiskCommand;
 import io.cairn.bench.scale.SteadyStateCommand;
 import io.cairn.bench.scale.SustainedCommand;
 import io.cairn.bench.soak.SoakCommand;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -55,22 +43,12 @@ import picocli.CommandLine.Model.OptionSpec;
             ApplicationsCommand.class,
             SustainedCommand.class,
             SteadyStateCommand.class,
-            SlowDiskCommand.class,
-            EvictionCommand.class,
             SearchCommand.class,
             SoakCommand.class,
             RestartCommand.class,
-            FirstSecondsCommand.class,
-            HandoverCommand.class,
-            FullSyncCommand.class,
-            PartialSyncCommand.class,
-            RepairCommand.class,
-            SynchronousCommand.class,
             GroupCommand.class,
-            BackupCommand.class,
             ClusterCommand.class,
-            PagesCommand.class,
-            LargeCommand.class
+            PagesCommand.class
         })
 public final class Main {
     private static final Set<String> NO_DEFAULT = Set.of("null", "false", "", "[]", "{}");
@@ -85,19 +63,6 @@ public final class Main {
     /** Returns the parser for all subcommands. */
     public static CommandLine commandLine() {
         CommandLine line = new CommandLine(new Main());
-        CommandLine largeData = alias(
-                new CompareCommand(),
-                "--modes=disk --memory=1024 --keys=4000000 --size=1000 --workloads=none --mixes=read,write"
-                        + " --distributions=uniform,zipfian --pipeline=1 --seconds=20 --rounds=1 --warmup=0");
-        largeData
-                .getCommandSpec()
-                .addOption(OptionSpec.builder("--without-references")
-                        .description("Has no effect, because only the servers are measured.")
-                        .build());
-        line.addSubcommand("large-data", largeData);
-        line.addSubcommand(
-                "mixed",
-                alias(new SoakCommand(), "--minutes=5 --heap=512m --memory=0 --ratio=0.2 --out=bench-report.html"));
         // Everything after "jmh" is for JMH.
         line.addSubcommand(new CommandLine(new JmhCommand()).setUnmatchedOptionsArePositionalParams(true));
         line.getSubcommands().values().forEach(command -> describeDefaults(command.getCommandSpec()));
@@ -105,21 +70,6 @@ public final class Main {
         line.setCaseInsensitiveEnumValuesAllowed(true);
         line.setUsageHelpAutoWidth(true);
         return line;
-    }
-
-    /** Returns a command with other defaults, which the options on the command line override. */
-    private static CommandLine alias(Object command, String defaults) {
-        Map<String, String> values = new HashMap<>();
-        for (String option : defaults.split(" ", -1)) {
-            String[] parts = option.split("=", 2);
-            values.put(parts[0], parts[1]);
-        }
-        CommandLine alias = new CommandLine(command);
-        alias.getCommandSpec()
-                .usageMessage()
-                .description("An alias of " + alias.getCommandName() + " with the defaults " + defaults);
-        return alias.setDefaultValueProvider(
-                argument -> argument instanceof OptionSpec option ? values.get(option.longestName()) : null);
     }
 
     /** Ends the description of each option with its default, unless the option or its command does that otherwise. */

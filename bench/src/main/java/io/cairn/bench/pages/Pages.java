@@ -39,7 +39,6 @@ public final class Pages {
     /** Lists only the names, because the HELP lines of {@code /metrics} have the descriptions. */
     private static String metrics() {
         return Metrics.ofCairn().stream()
-                
                 .map(metric -> metric.name().substring("cairn_".length()))
                 .sorted()
                 .collect(Collectors.joining("`, `", "`", "`\n"));

@@ -31,8 +31,6 @@ import redis.clients.jedis.exceptions.JedisException;
 public final class ServerProcess implements AutoCloseable {
     private static final long READY_TIMEOUT_MILLIS = 600_000;
     private static final long STOP_TIMEOUT_SECONDS = 60;
-    private static final int QUIET_MILLIS = 100;
-    private static final int QUIET_CHECKS_MAX = 30;
 
     private final String name;
     private final List<String> command;
@@ -213,17 +211,6 @@ public final class ServerProcess implements AutoCloseable {
 
     public boolean isLinkUp() {
         return "up".equals(info("replication", "master_link_status"));
-    }
-
-    /** Waits a few seconds at most for the server's background work, which would take CPU time from another one. */
-    public void awaitQuiet() throws InterruptedException {
-        for (int check = 0; check < QUIET_CHECKS_MAX; check++) {
-            long before = cpuNanos();
-            Thread.sleep(QUIET_MILLIS);
-            if (cpuNanos() - before < QUIET_MILLIS * 1_000_000L / 5) {
-                return;
-            }
-        }
     }
 
     /** Returns the CPU time since the server started, in nanoseconds. */

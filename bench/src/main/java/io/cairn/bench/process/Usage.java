@@ -1,7 +1,6 @@
 package io.cairn.bench.process;
 
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -51,25 +50,6 @@ public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenB
     public static long residentBytes(Contender contender) throws IOException {
         long pid = pid(contender);
         return of(pid).equals(UNKNOWN) ? -1 : residentBytes(pid);
-    }
-
-    /** Returns the CPU time of a local process's thread with the given name, or 0 if there is none. */
-    public static long threadCpuNanos(long pid, String name) throws IOException {
-        try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + pid + "/task"))) {
-            for (Path thread : threads) {
-                try {
-                    if (Files.readString(thread.resolve("comm")).strip().equals(name)) {
-                        return Long.parseLong(
-                                Files.readString(thread.resolve("schedstat")).split(" ", -1)[0]);
-                    }
-                } catch (IOException e) {
-                    if (Files.exists(thread)) { // otherwise the thread has just exited
-                        throw e;
-                    }
-                }
-            }
-        }
-        return 0;
     }
 
     /** Returns the resident memory of a local process. */

@@ -27,16 +27,6 @@ public record Replay(long target, boolean isDone, double startSeconds, List<Samp
     /** The replica's offsets, up to the target, and what it has used since the beginning. */
     public record Sample(double seconds, boolean isLinkUp, long received, long applied, Usage usage) {}
 
-    /** Times a replica that must catch up. */
-    public static Replay time(ReplicationPair pair, Action start) throws IOException, InterruptedException {
-        Replay replay = time(pair, ReplicationPair.TIMEOUT_SECONDS, start);
-        if (!replay.isDone) {
-            throw new IOException(
-                    "the replica has not caught up, see " + pair.replica().log());
-        }
-        return replay;
-    }
-
     /** The time includes the action, because a replica may apply writes before it answers clients. */
     public static Replay time(ReplicationPair pair, int limitSeconds, Action start)
             throws IOException, InterruptedException {

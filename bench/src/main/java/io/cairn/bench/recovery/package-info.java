@@ -1,7 +1,5 @@
 /**
- * Recovery benchmarks, one subcommand each: restart after a crash, full and partial resync, synchronous replication,
- * and backup and restore. {@link io.cairn.bench.recovery.ReplicationPair} monitors a primary and its replica for them,
- * and {@link io.cairn.bench.recovery.Replay} times the replica.
+ * Benchmarks of recovery: the restart after a crash, and the writes and failovers of a group.
  */
 @NullMarked
 package io.cairn.bench.recovery;

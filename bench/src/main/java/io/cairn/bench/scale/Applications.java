@@ -54,14 +54,6 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
         return (disk.equals(SlowDisk.LOCAL) ? product : product.forSlowDisk()).retainingWal();
     }
 
-    /** Measures each command of a dataset alone, on nodes that are started for that. */
-    void compareCommands(ClientDataset data) throws IOException, InterruptedException {
-        compare(data, null, nodes -> {
-            reads(nodes, data);
-            commands(nodes, data);
-        });
-    }
-
     void reads(Rotation nodes, ClientDataset data) throws IOException, InterruptedException {
         measure(
                 nodes,

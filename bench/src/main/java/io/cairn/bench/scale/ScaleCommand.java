@@ -23,14 +23,12 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         description = "Measures data of up to thirty times the memory limit, beside Kvrocks under the same limit.")
 public final class ScaleCommand extends Benchmark {
-    private static final long DOCUMENTS_MEGABYTES = 256;
 
     private enum Part {
         KEYS,
         GROWN,
         HOT,
         JSON,
-        DOCUMENTS,
         OVERWRITES,
         PRESSURE,
         CATCHUP,
@@ -47,7 +45,6 @@ public final class ScaleCommand extends Benchmark {
                 "grown: one round of GET and SET on a node that started empty, and after its restart.",
                 "hot: a large hot set against a small one, in 1024 MiB.",
                 "json: the compression ratio.",
-                "documents: one round of applications --kinds json --parts reads,commands.",
                 "overwrites: rate, bytes written and space under sustained overwrites of 1 KB, in 768 MiB.",
                 "pressure: a full resync of the first of --keys beside large requests; Cairn only.",
                 "catchup: a killed replica with the last of --keys makes up --missed overwrites; Cairn only.",
@@ -101,13 +98,6 @@ public final class ScaleCommand extends Benchmark {
 
     @Option(names = "--json-keys", description = "The JSON values.")
     private long jsonKeys = 900_000;
-
-    @Option(
-            names = "--documents",
-            split = ",",
-            defaultValue = "20000,2600000",
-            description = "The sizes of the part documents, which runs in 256 MiB.")
-    private List<Long> documents = List.of();
 
     @Option(names = "--overwritten-keys", description = "The keys of the part overwrites.")
     private long overwrittenKeys = 2_000_000;
@@ -178,12 +168,6 @@ public final class ScaleCommand extends Benchmark {
             }
             case HOT -> new HotSets(testbed, disk, clients, hotAmong, hotSmall, hotLarge).run(phases);
             case JSON -> new DiskSpace(testbed, disk, clients).compression(jsonKeys);
-            case DOCUMENTS -> {
-                for (long count : documents) {
-                    new Applications(testbed, disk, testbed.megabytes(DOCUMENTS_MEGABYTES), clients, 1)
-                            .compareCommands(new ClientDataset(DataKind.JSON, count));
-                }
-            }
             case OVERWRITES ->
                 new Overwrites(testbed, disk, clients, Dataset.Group.strings(overwrittenKeys, Value.LONG))
                         .run(

@@ -1,6 +1,6 @@
 /**
  * Benchmarks of datasets many times larger than memory, beside Kvrocks: {@link io.cairn.bench.scale.ScaleCommand},
- * {@link io.cairn.bench.scale.ApplicationsCommand}, {@link io.cairn.bench.scale.SlowDiskCommand} and
+ * {@link io.cairn.bench.scale.ApplicationsCommand}, {@link io.cairn.bench.scale.SustainedCommand} and
  * {@link io.cairn.bench.scale.SearchCommand}.
  *
  * <p>A {@code Dataset} is generated once per server and kept by {@code Datasets}. The {@code Testbed} starts a

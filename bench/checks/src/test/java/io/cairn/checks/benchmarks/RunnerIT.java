@@ -23,11 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.CommandSpec;
 
 /** Smoke-tests each benchmark, with counts that are too small for meaningful results. */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class RunnerIT {
+    private static final String MIXES = "compare --modes disk --memory 0 --workloads none --rounds 1 --warmup 0";
+
     @TempDir
     Path directory;
 
@@ -88,82 +89,18 @@ class RunnerIT {
 
     @Test
     @Tag("full")
-    void countsTheRequestsOfTheFirstSeconds() throws Exception {
-        String printed = run("first-seconds --keys 2000 --seconds 2 --workloads set,hset");
-        assertTrue(printed.contains("HSET"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void measuresAHandoverWithAndWithoutWarming() throws Exception {
-        String printed = run("handover --ratio 0.01 --warmup 1 --seconds 1 --disk local");
-        assertTrue(printed.contains("successor with warming"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void measuresFullResyncForAllServerPairs() throws Exception {
-        String printed = run("fullsync --keys 2000 --rounds 1 --writers 3");
-        assertTrue(printed.contains("redis -> cairn"), printed);
-        assertTrue(printed.contains("cairn -> redis"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void comparesAFullResyncWithACopyOfTheFiles() throws Exception {
-        String printed = run("fullsync --pairs cairn-cairn --keys 2000 --json --rounds 1 --rate 100 --copy");
-        assertTrue(printed.contains("p99 of writers"), printed);
-        assertTrue(printed.contains("Copy of the primary's files"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void comparesARepairWithAFullResync() throws Exception {
-        String printed = run("repair --keys 2000");
-        assertTrue(printed.contains("lost keys"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void reconnectsReplicasWithoutFullResync() throws Exception {
-        String printed = run("partial --megabytes 3 --rounds 1 --stopped 1 --keys 0 --reads 0");
-        assertEquals(4, count(printed, "1 of 1"), printed);
-        assertEquals(4, count(printed, "(cut|killed) +3 "), printed); // the megabytes sent
-    }
-
-    @Test
-    @Tag("full")
-    void measuresApplyRatesAndStaleReads() throws Exception {
-        String printed = run(
-                "partial --pairs cairn-cairn --megabytes 0 --rounds 1 --keys 2000 --workloads ZADD,ZADD_GROW --reads 50");
-        assertTrue(printed.matches("(?s).* ZADD_GROW +[1-9].*"), printed);
-        assertTrue(printed.matches("(?s).*Missed writes to hot data\n.* ZADD +[1-9].*"), printed);
-        assertTrue(printed.contains("Reads from an idle replica after a write"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void queriesLargeSortedSetAndDeletesLargeSet() throws Exception {
-        String printed = run("large --members 3000 --deleted 4000 --entries 2000 --requests 20 --rounds 1");
-        for (String table : List.of("ZRANK P=1 3,000\n", "DEL 4,000\n", "XREVRANGE P=1 2,000\n")) {
-            assertTrue(printed.contains(table), printed);
-        }
-    }
-
-    @Test
-    @Tag("full")
     void readsAndWritesDataLargerThanMemory() throws Exception {
-        String printed =
-                run("large-data --memory 0 --keys 2000 --size 100 --seconds 1 --clients 3 --mixes read,a,b,c,d,e,f"
-                        + " --distributions latest --rates max,50% --pipeline 2 --settle 0");
+        String printed = run(MIXES + " --keys 2000 --size 100 --seconds 1 --clients 3 --mixes read,a,b,c,d,e,f"
+                + " --distributions latest --rates max,50% --pipeline 2 --settle 0");
         assertTrue(printed.contains("F latest P=2 at 50 %\n"), printed);
     }
 
     @Test
     @Tag("full")
     void comparesLargeDataWithAnotherCheckout() throws Exception {
-        String printed = run("large-data --memory 0 --keys 2000 --seconds 1 --clients 3 --mixes exists,expire --scan"
-                + " --distributions uniform --without-references --baseline " + System.getProperty("cairn.root"));
+        String printed =
+                run(MIXES + " --pipeline 1 --keys 2000 --size 1000 --seconds 1 --clients 3 --mixes exists,expire --scan"
+                        + " --distributions uniform --baseline " + System.getProperty("cairn.root"));
         assertTrue(printed.matches("(?s:.*)SCAN of all keys\n.*\n.*\n  baseline .* 2,000\n(?s).*"), printed);
         assertTrue(printed.matches("(?s).*expire uniform P=1\n.*  baseline .*"), printed);
     }
@@ -230,27 +167,10 @@ class RunnerIT {
 
     @Test
     @Tag("full")
-    void partsOfOtherBenchmarksLeadToApplications() {
-        String options = " --servers cairn --memory 0 --clients 3 --seconds 1 --warmup 0";
-        assertTrue(print("scale --parts documents --documents 200" + options).contains("SET path"));
-        assertTrue(print("slow-disk --parts hashes --hashes 200 --disk slow" + options)
-                .contains("HINCRBY"));
-    }
-
-    @Test
-    @Tag("full")
     void measuresOverwritesAfterALoadWithSet() {
         String printed = print("scale --servers cairn --memory 0 --parts overwrites --overwritten-keys 2000"
                 + " --write-seconds 1 --clients 3 --seconds 1");
         assertTrue(printed.matches("(?s).*warm-up 2.*period of 1 s.*steady state[^\\n]* B written.*Zipf.*"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void replicatesColdWritesOnASlowDisk() {
-        String printed = print("slow-disk --servers cairn --memory 0 --parts replica --disk slow --hashes 500"
-                + " --clients 3 --seconds 1 --warmup 0 --write-seconds 1");
-        assertTrue(printed.contains("500 keys compared"), printed);
     }
 
     @Test
@@ -275,13 +195,6 @@ class RunnerIT {
         String printed = print("applications --servers kvrocks --memory 0 --kinds hashes --parts partial --keys 500"
                 + " --missed-writes 100 --resync-rounds 2 --warmup 0");
         assertEquals(2, count(printed, "round of full resync"), printed);
-    }
-
-    @Test
-    @Tag("full")
-    void measuresEviction() throws Exception {
-        String printed = print("eviction --memory 0 --parts keys --keys 50000");
-        assertTrue(printed.contains("of the 2,500 that were read"), printed);
     }
 
     @Test
@@ -352,8 +265,8 @@ class RunnerIT {
                 "commands --workloads unknown",
                 "event-loops --loops 0",
                 "event-loops --mode redis",
-                "large-data --requests 1000",
-                "large-data --rates 50%",
+                "compare --seconds 20 --requests 1000",
+                "compare --seconds 20 --workloads none --mixes read --rates 50%",
                 "compare --modes redis --baseline other")) {
             CommandLine line = Main.commandLine().setErr(new PrintWriter(new StringWriter()));
             assertEquals(2, line.execute(arguments.split(" ")), arguments);
@@ -367,17 +280,6 @@ class RunnerIT {
     void soaksThreeNodes(String options) {
         String printed = print("soak --minutes 1 --memory 0 --heap 256m --ratio 0.02 --rate 20 " + options);
         assertTrue(printed.contains("indexes: [[documents, 400, versions, "), printed);
-    }
-
-    @Test
-    void anAliasHasDefaultsOfItsOwn() {
-        CommandSpec mixed = Main.commandLine()
-                .parseArgs("mixed", "--minutes", "7")
-                .subcommand()
-                .commandSpec();
-        assertEquals(7.0, mixed.findOption("--minutes").<Double>getValue());
-        assertEquals("512m", mixed.findOption("--heap").getValue());
-        assertEquals(0L, mixed.findOption("--memory").<Long>getValue());
     }
 
     private static String print(String arguments) {

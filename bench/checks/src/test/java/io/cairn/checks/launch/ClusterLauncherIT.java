@@ -40,8 +40,7 @@ class ClusterLauncherIT {
     }
 
     private Process run(Path output, String... words) throws IOException {
-        List<String> command =
-                new ArrayList<>(List.of(ROOT.resolve("bin/cairn").toString(), "cluster"));
+        List<String> command = new ArrayList<>(List.of(ROOT.resolve("bin/cairn").toString(), "cluster"));
         command.addAll(List.of(words));
         ProcessBuilder builder = new ProcessBuilder(command)
                 .directory(directory.toFile())
@@ -67,10 +66,12 @@ class ClusterLauncherIT {
     }
 
     private void assertRefused(String reason, String... words) throws Exception {
-assertFails(1, reason, words);
-}
+        assertFails(1, reason, words);
+    }
 
-private void assertFails(int status, String reason, String... words) throws Exception { Result result = finish(words); assertEquals(status, result.status(), result.output());
+    private void assertFails(int status, String reason, String... words) throws Exception {
+        Result result = finish(words);
+        assertEquals(status, result.status(), result.output());
         assertTrue(result.output().contains(reason), result.output());
     }
 

@@ -85,7 +85,7 @@ public final class LaunchTool {
         if (program.kind() == Program.Kind.SERVER) {
             return exec(List.of("-jar", jar), 1, args.size(), hidden);
         }
-        
+
         return tool(CAIRN, args.size(), hidden);
     }
 

@@ -336,8 +336,8 @@ final class BitFlipIT {
 
         private static LossReport salvage(Path data, Path salvaged) {
             ByteArrayOutputStream out = new ByteArrayOutputStream();
-            int status = Cairn.run(
-                    Console.of(out, out), new String[] {"salvage", data.toString(), salvaged.toString()});
+            int status =
+                    Cairn.run(Console.of(out, out), new String[] {"salvage", data.toString(), salvaged.toString()});
             String text = out.toString(StandardCharsets.ISO_8859_1);
             assertEquals(text.startsWith("lost") ? 3 : 0, status, text);
             return new LossReport(text);

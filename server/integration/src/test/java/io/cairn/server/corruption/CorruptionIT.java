@@ -89,8 +89,7 @@ final class CorruptionIT {
     private int cairn(Object... args) {
         out.reset();
         return Cairn.run(
-                Console.of(out, out),
-                Stream.of(args).map(String::valueOf).toArray(String[]::new));
+                Console.of(out, out), Stream.of(args).map(String::valueOf).toArray(String[]::new));
     }
 
     @Test

@@ -71,8 +71,7 @@ public final class Flips {
     /** Runs {@code cairn salvage}, which must create the new directory, and returns its output. */
     public static String salvage(Path source, Path target) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        int status = Cairn.run(
-                Console.of(out, out), new String[] {"salvage", source.toString(), target.toString()});
+        int status = Cairn.run(Console.of(out, out), new String[] {"salvage", source.toString(), target.toString()});
         String text = out.toString(StandardCharsets.ISO_8859_1);
         assertTrue(status == (text.startsWith("lost") ? 3 : 0), text);
         return text;

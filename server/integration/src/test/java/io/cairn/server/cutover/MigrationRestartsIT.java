@@ -144,9 +144,9 @@ class MigrationRestartsIT {
         node.follow(cairn());
         String reply = node.reply("SAVEROLE");
         assertTrue(reply.contains("'replicaof 127.0.0.1 " + former.port() + "'"), reply);
-node.stop();
-node.start().awaitInfo("master_port:" + former.port());
-assertFalse(Files.exists(node.directory().resolve("REPLICAOF")));
+        node.stop();
+        node.start().awaitInfo("master_port:" + former.port());
+        assertFalse(Files.exists(node.directory().resolve("REPLICAOF")));
     }
 
     @Test

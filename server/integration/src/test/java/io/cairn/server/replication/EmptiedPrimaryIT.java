@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.nodes.Cluster;
@@ -132,37 +132,39 @@ class EmptiedPrimaryIT {
     }
 
     /** Stops a node, and leaves its directory as release 1.5 had it. */
-private static void stopAndForgetDataSet(Node node) throws IOException {
-node.stop();
-DataDirectory data = DataDirectory.unlocked(node.directory());
-new DataSetId(data.generation(data.current().generation())).set(null);
-}
+    private static void stopAndForgetDataSet(Node node) throws IOException {
+        node.stop();
+        DataDirectory data = DataDirectory.unlocked(node.directory());
+        new DataSetId(data.generation(data.current().generation())).set(null);
+    }
 
-@Test
-void upgradedNodesAgreeOnOneIdEvenIfEachHasNamedTheData() throws IOException {
-Node primary = cairn();
-Node replica = attach(cairn(), primary);
-stopAndForgetDataSet(replica);
-stopAndForgetDataSet(primary);
-assertNotEquals(primary.start().field("data_set_id"), replica.start().field("data_set_id"));
-primary.stop();
-primary.startAsReplicaOf(replica).awaitInfo("master_link_status:up", "link_full_resyncs:0", "data_set_id:" + replica.field("data_set_id"));
-}
+    @Test
+    void upgradedNodesAgreeOnOneIdEvenIfEachHasNamedTheData() throws IOException {
+        Node primary = cairn();
+        Node replica = attach(cairn(), primary);
+        stopAndForgetDataSet(replica);
+        stopAndForgetDataSet(primary);
+        assertNotEquals(primary.start().field("data_set_id"), replica.start().field("data_set_id"));
+        primary.stop();
+        primary.startAsReplicaOf(replica)
+                .awaitInfo(
+                        "master_link_status:up", "link_full_resyncs:0", "data_set_id:" + replica.field("data_set_id"));
+    }
 
-@Test
-void upgradedReplicaWithoutAnIdRefusesAnEmptySnapshot() throws IOException {
-Node primary = cairn();
-Node replica = attach(cairn(), primary);
-stopAndForgetDataSet(replica);
-restartEmpty(primary);
-awaitRefusal(replica.startAsReplicaOf(primary));
-primary.text("SET", "new", "1");
-primary.stop();
-primary.start().awaitReply("code=replica_refuses", "INFO", "health");
-awaitRefusal(replica);
-}
+    @Test
+    void upgradedReplicaWithoutAnIdRefusesAnEmptySnapshot() throws IOException {
+        Node primary = cairn();
+        Node replica = attach(cairn(), primary);
+        stopAndForgetDataSet(replica);
+        restartEmpty(primary);
+        awaitRefusal(replica.startAsReplicaOf(primary));
+        primary.text("SET", "new", "1");
+        primary.stop();
+        primary.start().awaitReply("code=replica_refuses", "INFO", "health");
+        awaitRefusal(replica);
+    }
 
-@Test
+    @Test
     void cacheFollowsAnEmptiedPrimary() throws IOException {
         Node primary = cairn();
         Node replica = attach(cairn("--replica-protect-data", "no"), primary);

@@ -12,7 +12,6 @@ import io.cairn.server.stats.CommandCost;
 import io.cairn.server.stats.CommandCounters;
 import io.cairn.server.stats.Counters;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

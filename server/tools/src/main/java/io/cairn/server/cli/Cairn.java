@@ -22,7 +22,6 @@ import io.cairn.server.tool.Examples;
 import io.cairn.server.top.TopCommand;
 import io.cairn.server.trial.ClusterCommand;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -56,8 +55,8 @@ public final class Cairn {
 
     /** Runs a subcommand with an observer of the steps of a load or a restore. */
     public static int run(Console console, StepObserver steps, String... args) {
-return commands(console, steps).execute(args);
-}
+        return commands(console, steps).execute(args);
+    }
 
     /** The root command with all subcommands. */
     static CommandLine commands(Console console) {

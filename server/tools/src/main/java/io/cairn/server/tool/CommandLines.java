@@ -35,7 +35,7 @@ public final class CommandLines {
 
     /** Applies the conventions to a command and its subcommands, which must all have been added. */
     public static CommandLine configure(CommandLine line, Console console) {
-        
+
         declare(line);
         addOption(line.getCommandSpec(), OptionSpec.builder("-V", "--version").versionHelp(true), "Show the version");
         line.getCommandSpec().version(Console.PROGRAM + " " + Version.text());

@@ -15,8 +15,8 @@ import java.util.Locale;
  * <p><i>Thread-safe.</i>
  */
 public record Console(PrintStream out, PrintStream messages) {
-/** The name of the program, with which its messages begin. */
-public static final String PROGRAM = "cairn";
+    /** The name of the program, with which its messages begin. */
+    public static final String PROGRAM = "cairn";
 
     /** A console that writes UTF-8 to two streams. */
     public static Console of(OutputStream out, OutputStream messages) {
@@ -26,7 +26,8 @@ public static final String PROGRAM = "cairn";
     }
 
     /** The standard output and standard error of the process. */
-    public static Console standard() { return of( new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
+    public static Console standard() {
+        return of(new FileOutputStream(FileDescriptor.out), new FileOutputStream(FileDescriptor.err));
     }
 
     /** Prints the result, or one element of a stream of results, as a line of {@link Json}. */

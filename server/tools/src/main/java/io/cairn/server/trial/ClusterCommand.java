@@ -75,8 +75,11 @@ public final class ClusterCommand implements Callable<Integer> {
 
     /** The command. If an option is repeated, the last value counts. */
     public static CommandLine command(Console console) {
-return new CommandLine(new ClusterCommand(console)).setOverwrittenOptionsAllowed(true).addSubcommand(new CreateCommand(console)).addSubcommand(new ResizeCommand(console));
-}
+        return new CommandLine(new ClusterCommand(console))
+                .setOverwrittenOptionsAllowed(true)
+                .addSubcommand(new CreateCommand(console))
+                .addSubcommand(new ResizeCommand(console));
+    }
 
     /** The values of the parameter, for shell completion. */
     static final class Actions implements Iterable<String> {

@@ -116,8 +116,7 @@ class CairnTest {
         assertEquals(
                 new Run(2, "", "cairn: unknown argument stats (did you mean status?); see cairn --help\n"),
                 run("stats"));
-        assertEquals(
-                new Run(2, "", "cairn: --port needs a value; see cairn status --help\n"), run("status -p"));
+        assertEquals(new Run(2, "", "cairn: --port needs a value; see cairn status --help\n"), run("status -p"));
         for (String secret : List.of("--pasword=secret", "--pasword secret", "-u http://secret@h")) {
             Run run = run("status " + secret);
             assertEquals(2, run.status());

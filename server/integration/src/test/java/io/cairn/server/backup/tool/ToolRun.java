@@ -2,12 +2,12 @@ package io.cairn.server.backup.tool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.util.stream.Stream;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.util.Arrays;
+import java.util.stream.Stream;
 
 /**
  * One in-process run of {@code cairn backup} and its output.
@@ -19,9 +19,11 @@ public record ToolRun(int status, String out, String messages) {
     public static ToolRun of(Object... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
-        Console console =
-                new Console(new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
-        int status = Cairn.run(console, Stream.concat(Stream.of("backup"), Arrays.stream(args).map(Object::toString)).toArray(String[]::new));
+        Console console = new Console(new PrintStream(out, true, UTF_8), new PrintStream(messages, true, UTF_8));
+        int status = Cairn.run(
+                console,
+                Stream.concat(Stream.of("backup"), Arrays.stream(args).map(Object::toString))
+                        .toArray(String[]::new));
         return new ToolRun(status, out.toString(UTF_8), messages.toString(UTF_8));
     }
 

@@ -2,7 +2,6 @@ package io.cairn.server.backup.tool;
 
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.platform.time.Clock;
-import io.cairn.server.tool.CommandLines;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import picocli.CommandLine;

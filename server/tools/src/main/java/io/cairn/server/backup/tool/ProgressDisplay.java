@@ -10,12 +10,12 @@ import io.cairn.server.tool.ProgressLine;
  * <p><i>Thread-safe.</i>
  */
 final class ProgressDisplay implements Restorer.Listener, AutoCloseable {
-    private final Console console;
+
     private final ProgressLine line;
     private volatile String text = "";
 
     ProgressDisplay(Console console) {
-        this.console = console;
+
         this.line = new ProgressLine(console.messages(), () -> text);
     }
 
