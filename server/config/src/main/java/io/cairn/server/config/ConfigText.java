@@ -1,9 +1,9 @@
 package io.cairn.server.config;
 
+import io.cairn.platform.text.ByteOrderMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
@@ -23,13 +23,10 @@ public final class ConfigText {
 
     /** The lines of a file that is in UTF-8 or has a byte order mark. A line ends with LF, CR or CRLF. */
     public static List<byte[]> lines(byte[] file) {
-        byte[] text = file;
-        if (startsWith(file, 0xEF, 0xBB, 0xBF)) {
-            text = Arrays.copyOfRange(file, 3, file.length);
-        } else if (startsWith(file, 0xFF, 0xFE)) {
-            text = transcoded(file, StandardCharsets.UTF_16LE);
-        } else if (startsWith(file, 0xFE, 0xFF)) {
-            text = transcoded(file, StandardCharsets.UTF_16BE);
+        ByteOrderMark mark = ByteOrderMark.of(file);
+        byte[] text = Arrays.copyOfRange(file, mark.length(), file.length);
+        if (!mark.charset().equals(StandardCharsets.UTF_8)) { // invalid UTF-8 must reach the caller as it is
+            text = new String(text, mark.charset()).getBytes(StandardCharsets.UTF_8);
         }
         List<byte[]> lines = new ArrayList<>();
         int from = 0;
@@ -42,19 +39,6 @@ public final class ConfigText {
             }
         }
         return lines;
-    }
-
-    private static boolean startsWith(byte[] file, int... mark) {
-        for (int i = 0; i < mark.length; i++) {
-            if (file.length <= i || (file[i] & 0xFF) != mark[i]) {
-                return false;
-            }
-        }
-        return true;
-    }
-
-    private static byte[] transcoded(byte[] file, Charset from) {
-        return new String(file, 2, file.length - 2, from).getBytes(StandardCharsets.UTF_8);
     }
 
     /**

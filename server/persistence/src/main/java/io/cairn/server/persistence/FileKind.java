@@ -1,5 +1,6 @@
 package io.cairn.server.persistence;
 
+import io.cairn.platform.text.ByteOrderMark;
 import io.cairn.snapshot.rdb.ValkeyLz4Stream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,7 +77,7 @@ record FileKind(Form form, int start, Charset charset) {
         if (isSnapshot(raw)) {
             return new FileKind(Form.SNAPSHOT, 0, StandardCharsets.ISO_8859_1);
         }
-        FileKind kind = marked(raw);
+        FileKind kind = marked(head);
         String text = new String(head, kind.start, head.length - kind.start, kind.charset);
         if (text.indexOf('\n') < 0 && text.strip().indexOf('\r') > 0) {
             throw new IOException(
@@ -154,17 +155,11 @@ record FileKind(Form form, int start, Charset charset) {
         return text.length();
     }
 
-    private static FileKind marked(String raw) {
-        if (raw.startsWith("\u00ef\u00bb\u00bf")) {
-            return new FileKind(Form.LINES, 3, StandardCharsets.ISO_8859_1);
-        }
-        if (raw.startsWith("\u00ff\u00fe")) {
-            return new FileKind(Form.LINES, 2, StandardCharsets.UTF_16LE);
-        }
-        if (raw.startsWith("\u00fe\u00ff")) {
-            return new FileKind(Form.LINES, 2, StandardCharsets.UTF_16BE);
-        }
-        return new FileKind(Form.LINES, 0, StandardCharsets.ISO_8859_1);
+    /** Commands are binary, so only UTF-16 is decoded. */
+    private static FileKind marked(byte[] head) {
+        ByteOrderMark mark = ByteOrderMark.of(head);
+        boolean isUtf8 = mark.charset().equals(StandardCharsets.UTF_8);
+        return new FileKind(Form.LINES, mark.length(), isUtf8 ? StandardCharsets.ISO_8859_1 : mark.charset());
     }
 
     private static IOException unknown(Path file, String raw) {

@@ -1,5 +1,6 @@
 package io.cairn.server.tls;
 
+import io.cairn.platform.text.ByteOrderMark;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Directive;
 import java.io.IOException;
@@ -32,11 +33,6 @@ record PemFile(Directive directive, Path path, List<PemObject> blocks) {
     private static final String BEGIN = "-----BEGIN ";
     private static final Pattern BEGIN_LINE = Pattern.compile("-----BEGIN [^-]+-----");
 
-    /**
-     * The bytes of the byte order marks of UTF-8 and UTF-16, which concatenation also leaves in the middle of a file.
-     */
-    private static final Pattern BYTE_ORDER_MARK = Pattern.compile("\\xEF\\xBB\\xBF|\\xFF\\xFE|\\xFE\\xFF");
-
     static PemFile read(Directive directive, Path path) {
         try (InputStream in = Files.newInputStream(path)) {
             byte[] bytes = in.readNBytes(MAX_BYTES + 1);
@@ -55,9 +51,7 @@ record PemFile(Directive directive, Path path, List<PemObject> blocks) {
 
     private static PemFile parse(Directive directive, Path path, byte[] bytes) {
         // PEM is ASCII, so UTF-16 differs from it only by zero bytes.
-        String ascii = BYTE_ORDER_MARK
-                .matcher(new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", ""))
-                .replaceAll("")
+        String ascii = ByteOrderMark.removeAll(new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", ""))
                 .replace("-----" + BEGIN, "-----\n" + BEGIN); // files concatenated without a final newline
         List<String> lines = ascii.lines().map(String::strip).toList();
         if (lines.stream()
