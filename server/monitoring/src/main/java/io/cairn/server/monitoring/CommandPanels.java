@@ -1,10 +1,11 @@
 package io.cairn.server.monitoring;
 
-import static io.cairn.server.monitoring.Units.bytes;
-import static io.cairn.server.monitoring.Units.duration;
-import static io.cairn.server.monitoring.Units.number;
-import static io.cairn.server.monitoring.Units.time;
+import static io.cairn.platform.text.Units.binarySize;
+import static io.cairn.platform.text.Units.count;
+import static io.cairn.platform.text.Units.duration;
+import static io.cairn.platform.text.Units.time;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
@@ -54,14 +55,14 @@ final class CommandPanels {
             LatencyHistogram latency = counters.latency(usage.entry().index());
             page.row(
                     usage.entry().command().name().replace('|', ' ').toUpperCase(Locale.ROOT),
-                    number(total.calls()),
+                    count(total.calls()),
                     duration(total.nanos() / 1e6),
                     percentile(latency, 50),
                     percentile(latency, 99),
-                    number(total.diskReads()),
+                    count(total.diskReads()),
                     duration(total.diskNanos() / 1e6),
-                    bytes(total.writtenBytes()),
-                    number(total.failed() + total.rejected()));
+                    binarySize(total.writtenBytes()),
+                    count(total.failed() + total.rejected()));
         }
         page.endTable();
         page.element(

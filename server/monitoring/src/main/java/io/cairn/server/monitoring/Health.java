@@ -1,6 +1,7 @@
 package io.cairn.server.monitoring;
 
 import io.cairn.engine.rows.rocks.TableSizes;
+import io.cairn.platform.text.Units;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
 import java.util.ArrayList;

@@ -1,12 +1,13 @@
 package io.cairn.server.monitoring;
 
-import static io.cairn.server.monitoring.Units.bytes;
-import static io.cairn.server.monitoring.Units.date;
-import static io.cairn.server.monitoring.Units.duration;
-import static io.cairn.server.monitoring.Units.number;
-import static io.cairn.server.monitoring.Units.percent;
-import static io.cairn.server.monitoring.Units.span;
+import static io.cairn.platform.text.Units.binarySize;
+import static io.cairn.platform.text.Units.count;
+import static io.cairn.platform.text.Units.date;
+import static io.cairn.platform.text.Units.duration;
+import static io.cairn.platform.text.Units.percent;
+import static io.cairn.platform.text.Units.span;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.info.InfoValues;
 import java.util.Collection;
 import java.util.Comparator;
@@ -52,7 +53,7 @@ final class StatePanels {
             return snapshot.text("master_link_status");
         }
         long secondsLeft = snapshot.number("link_catch_up_seconds_left");
-        return "catching up, " + bytes(snapshot.number("link_catch_up_bytes"))
+        return "catching up, " + binarySize(snapshot.number("link_catch_up_bytes"))
                 + (secondsLeft < 0 ? "" : " and " + span(secondsLeft)) + " left";
     }
 
@@ -67,7 +68,7 @@ final class StatePanels {
                     snapshot.number("master_last_io_seconds_ago") < 0
                             ? Units.NONE
                             : span(snapshot.number("master_last_io_seconds_ago")) + " ago",
-                    bytes(snapshot.number("apply_lag_bytes")),
+                    binarySize(snapshot.number("apply_lag_bytes")),
                     duration((double) snapshot.number("promotion_millis")));
             page.endTable();
         }
@@ -83,10 +84,10 @@ final class StatePanels {
                         replica.has("sync_perc")
                                 ? fullResync(replica.text("sync_perc"), replica.number("sync_seconds_left"))
                                 : replica.text("state"),
-                        bytes(replica.number("lag_bytes")),
+                        binarySize(replica.number("lag_bytes")),
                         duration((double) replica.number("lag_millis")),
-                        reports ? bytes(replica.number("receive_lag_bytes")) : Units.NONE,
-                        reports ? bytes(replica.number("apply_lag_bytes")) : Units.NONE,
+                        reports ? binarySize(replica.number("receive_lag_bytes")) : Units.NONE,
+                        reports ? binarySize(replica.number("apply_lag_bytes")) : Units.NONE,
                         reports ? duration((double) replica.number("promotion_millis")) : Units.NONE);
             }
             page.endTable();
@@ -115,12 +116,12 @@ final class StatePanels {
                 page.row(replica.text("ip") + ":" + replica.text("port") + " does not count", replica.text("reason"));
             }
         }
-        page.row("Committed offset", number(snapshot.number("committed_repl_offset")));
-        page.row("Not yet committed", bytes(snapshot.number("uncommitted_bytes")));
+        page.row("Committed offset", count(snapshot.number("committed_repl_offset")));
+        page.row("Not yet committed", binarySize(snapshot.number("uncommitted_bytes")));
         page.row("Throttled for apply lag", duration((double) snapshot.number("apply_throttled_millis")));
-        page.row("Waiting clients", number(snapshot.number("clients_waiting_for_replicas")));
+        page.row("Waiting clients", count(snapshot.number("clients_waiting_for_replicas")));
         page.row("Mean wait", mean(snapshot.number("replica_ack_wait_usec"), snapshot.number("replica_ack_waits")));
-        page.row("Connections closed with a write in doubt", number(snapshot.number("replica_ack_disconnections")));
+        page.row("Connections closed with a write in doubt", count(snapshot.number("replica_ack_disconnections")));
         page.endTable();
     }
 
@@ -147,8 +148,8 @@ final class StatePanels {
 
     /** Adds a row with the usage, the limit, and a bar that shows their ratio. */
     private void share(String name, long used, long limit) {
-        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", bytes(used));
-        page.element("td", limit == 0 ? Units.NONE : bytes(limit));
+        page.add("<tr><th scope=row>").text(name).add("</th>").element("td", binarySize(used));
+        page.element("td", limit == 0 ? Units.NONE : binarySize(limit));
         page.add(
                 limit == 0
                         ? "<td></td></tr>\n"
@@ -158,28 +159,28 @@ final class StatePanels {
 
     private void disk() {
         page.table();
-        page.row("Free", bytes(snapshot.number("disk_free_bytes")));
-        page.row("Minimum free for writes", bytes(snapshot.number("disk_least_bytes")));
+        page.row("Free", binarySize(snapshot.number("disk_free_bytes")));
+        page.row("Minimum free for writes", binarySize(snapshot.number("disk_least_bytes")));
         if (snapshot.number("wal_enabled") == 1) {
-            page.row("WAL", bytes(snapshot.number("aof_current_size")));
+            page.row("WAL", binarySize(snapshot.number("aof_current_size")));
             page.row("Oldest WAL record", span(snapshot.number("repl_backlog_seconds")) + " ago");
             page.row("Mean wait for fsync", mean(snapshot.number("fsync_wait_usec"), snapshot.number("fsync_waits")));
         }
         if (snapshot.number("rows_durable") == 1) {
-            page.row("SST files", bytes(snapshot.number("rows_sst_bytes")));
+            page.row("SST files", binarySize(snapshot.number("rows_sst_bytes")));
             long reads = snapshot.number("rows_disk_reads");
-            page.row("Disk reads", number(reads));
+            page.row("Disk reads", count(reads));
             page.row("Mean read latency", mean(snapshot.number("rows_disk_read_micros"), reads));
             page.row("Compaction debt", snapshot.number("rows_compaction_debt_percent") + " %");
             page.row("Writers throttled for", duration(snapshot.number("rows_stall_micros") / 1000.0));
-            page.row("Pending compaction", bytes(snapshot.number("rows_pending_compaction_bytes")));
-            page.row("Reclaimable (estimate)", bytes(snapshot.number("rows_reclaimable_bytes")));
+            page.row("Pending compaction", binarySize(snapshot.number("rows_pending_compaction_bytes")));
+            page.row("Reclaimable (estimate)", binarySize(snapshot.number("rows_reclaimable_bytes")));
             page.row(
                     "Manual compaction",
                     snapshot.number("compact_in_progress") == 1
                             ? "in progress, " + snapshot.number("compact_progress_percent") + " %"
                             : snapshot.text("compact_last_status"));
-            page.row("Clients waiting for disk I/O", number(snapshot.number("clients_waiting_for_thread")));
+            page.row("Clients waiting for disk I/O", count(snapshot.number("clients_waiting_for_thread")));
         }
         page.endTable();
     }
@@ -192,7 +193,7 @@ final class StatePanels {
         page.table();
         page.row("Policy", snapshot.text("maxmemory_policy"));
         page.row("Hit ratio", percent(hits, hits + snapshot.number("keyspace_misses")));
-        page.row("Evicted keys", number(snapshot.number("evicted_keys")));
+        page.row("Evicted keys", count(snapshot.number("evicted_keys")));
         page.endTable();
     }
 
@@ -209,8 +210,8 @@ final class StatePanels {
         }
         if (snapshot.number("archive_enabled") == 1) {
             page.row("WAL archiving", snapshot.isBad("archive_last_status") ? "failing" : "working");
-            page.row("Not yet archived", bytes(snapshot.number("archive_lag_bytes")));
-            page.row("Gaps since startup", number(snapshot.number("archive_gaps")));
+            page.row("Not yet archived", binarySize(snapshot.number("archive_lag_bytes")));
+            page.row("Gaps since startup", count(snapshot.number("archive_gaps")));
         } else {
             page.row("WAL archiving", "off");
         }
@@ -241,7 +242,7 @@ final class StatePanels {
             page.table(heading, "Count");
             counts.entrySet().stream()
                     .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
-                    .forEach(count -> page.row(count.getKey(), number(count.getValue())));
+                    .forEach(count -> page.row(count.getKey(), count(count.getValue())));
             page.endTable();
         }
     }

@@ -1,10 +1,10 @@
 package io.cairn.server.monitoring;
 
-import static io.cairn.server.monitoring.Units.duration;
-import static io.cairn.server.monitoring.Units.number;
-import static io.cairn.server.monitoring.Units.percent;
-import static io.cairn.server.monitoring.Units.span;
-import static io.cairn.server.monitoring.Units.time;
+import static io.cairn.platform.text.Units.count;
+import static io.cairn.platform.text.Units.duration;
+import static io.cairn.platform.text.Units.percent;
+import static io.cairn.platform.text.Units.span;
+import static io.cairn.platform.text.Units.time;
 
 import io.cairn.platform.Platform;
 import io.cairn.server.command.CommandTable;
@@ -101,11 +101,11 @@ final class StatusPage {
         long hits = snapshot.number("keyspace_hits");
         long lookups = hits + snapshot.number("keyspace_misses");
         page.add("<dl id=now>");
-        tile("Commands per second", number(snapshot.number("instantaneous_ops_per_sec")));
-        tile("Clients", number(snapshot.number("connected_clients") + snapshot.number("group_relayed_clients")));
+        tile("Commands per second", count(snapshot.number("instantaneous_ops_per_sec")));
+        tile("Clients", count(snapshot.number("connected_clients") + snapshot.number("group_relayed_clients")));
         tile(
                 "Keys",
-                number(snapshot.groups("db").values().stream()
+                count(snapshot.groups("db").values().stream()
                         .mapToLong(db -> db.number("keys"))
                         .sum()));
         tile("Keyspace hit rate", percent(hits, lookups));
@@ -163,8 +163,8 @@ final class StatusPage {
         History.Span span = history.last(minutes, snapshot, nowMillis);
         page.row(
                 name,
-                number(span.calls()),
-                number(Math.round(span.callsPerSecond())),
+                count(span.calls()),
+                count(Math.round(span.callsPerSecond())),
                 duration(span.millis(50)),
                 duration(span.millis(99)),
                 duration(span.millis(99.9)),

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.text.Units;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.Configuration;

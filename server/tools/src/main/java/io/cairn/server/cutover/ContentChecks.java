@@ -1,6 +1,7 @@
 package io.cairn.server.cutover;
 
 import io.cairn.engine.entry.ValueType;
+import io.cairn.platform.text.Units;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.EngineSettings;
@@ -140,7 +141,7 @@ final class ContentChecks {
                     "see \"Supported versions\" in docs/start/migration.md");
             return;
         }
-        console.line("%s has %,d keys with %s", source, report.keys(), Console.scaledSize(report.bytes()));
+        console.line("%s has %,d keys with %s", source, report.keys(), Units.size(report.bytes()));
         report.notes().forEach(findings::note);
         checkTypes(report);
         for (Participant target : move.targets()) {
@@ -221,7 +222,7 @@ final class ContentChecks {
         String limit = isOnDisk ? "maxdisk" : "maxmemory";
         if (target.number(limit) > 0 && target.number(limit) < dataBytes) {
             findings.problem(
-                    "the data needs at least " + Console.scaledSize(dataBytes) + ", so " + target
+                    "the data needs at least " + Units.size(dataBytes) + ", so " + target
                             + " would evict keys or refuse writes",
                     "raise its " + limit);
         }
@@ -242,12 +243,11 @@ final class ContentChecks {
         // The uncompressed files of a full resync exist until they are compacted.
         long peakBytes = dataBytes + report.bytes() + report.estimate().searchIndexBytes();
         long advised = report.estimate().diskToProvideBytes();
-        String free = target + " has " + Console.scaledSize(usable) + " of usable disk space";
+        String free = target + " has " + Units.size(usable) + " of usable disk space";
         if (usable < peakBytes) {
-            findings.problem(
-                    free + ", which is too little for the full resync", "provide " + Console.scaledSize(advised));
+            findings.problem(free + ", which is too little for the full resync", "provide " + Units.size(advised));
         } else if (info.number("disk_free_bytes") < advised) {
-            findings.warning(free, "provide " + Console.scaledSize(advised) + " for compactions and the WAL");
+            findings.warning(free, "provide " + Units.size(advised) + " for compactions and the WAL");
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.cairn.server.cutover;
 
-import io.cairn.server.tool.Console;
+import io.cairn.platform.text.Units;
 import io.cairn.server.tool.ProgressLine;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -29,7 +29,7 @@ final class TransferRate {
     String ofSnapshot() {
         Sample last = samples.getLast();
         long rate = perSecond(Sample::doneBytes);
-        String text = "copied " + Console.scaledSize(last.doneBytes) + " at " + format(rate);
+        String text = "copied " + Units.size(last.doneBytes) + " at " + format(rate);
         return leftBytes() == 0 || rate <= 0
                 ? text
                 : ProgressLine.share((double) last.doneBytes / last.totalBytes) + "  " + text + timeLeft(rate);
@@ -39,7 +39,7 @@ final class TransferRate {
     String ofStream() {
         long applied = perSecond(Sample::doneBytes);
         long written = perSecond(Sample::totalBytes);
-        String behind = Console.scaledSize(leftBytes()) + " behind, applying " + format(applied);
+        String behind = Units.size(leftBytes()) + " behind, applying " + format(applied);
         if (isLosing()) {
             return behind + ", but the source writes " + format(written);
         }
@@ -70,6 +70,6 @@ final class TransferRate {
     }
 
     private static String format(long bytesPerSecond) {
-        return Console.scaledSize(bytesPerSecond) + "/s";
+        return Units.size(bytesPerSecond) + "/s";
     }
 }

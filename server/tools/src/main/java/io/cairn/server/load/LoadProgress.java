@@ -1,9 +1,9 @@
 package io.cairn.server.load;
 
 import io.cairn.engine.offline.DirectoryLoad;
+import io.cairn.platform.text.Units;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.persistence.Loading;
-import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ProgressLine;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -43,8 +43,8 @@ final class LoadProgress {
                 "%s  %s  %s of %s  %,d keys  %,.0f/s",
                 ProgressLine.share(Math.min(1, bytes / (double) total)),
                 left,
-                Console.scaledSize(bytes),
-                Console.scaledSize(total),
+                Units.size(bytes),
+                Units.size(total),
                 keys,
                 Math.max(0, keys - startedKeys) / seconds);
     }

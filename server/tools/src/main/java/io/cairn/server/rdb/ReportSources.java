@@ -3,6 +3,7 @@ package io.cairn.server.rdb;
 import io.cairn.engine.inspect.StoppedDirectory;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.text.Units;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.restore.Expiring;
@@ -107,7 +108,7 @@ final class ReportSources {
             walBytes = StoppedDirectory.drain(directory, survey.sink());
         }
         if (walBytes > 0) {
-            console.say("the report lacks the last " + Console.scaledSize(walBytes) + " of writes to " + name
+            console.say("the report lacks the last " + Units.size(walBytes) + " of writes to " + name
                     + ", which are only in its WAL; to include them, start the server and report on that");
         }
     }

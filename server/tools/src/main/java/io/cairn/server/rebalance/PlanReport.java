@@ -1,6 +1,7 @@
 package io.cairn.server.rebalance;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.text.Units;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ListedNode;
 import java.util.BitSet;
@@ -63,7 +64,10 @@ record PlanReport(boolean dryRun, List<Node> primaries, List<Move> moves) {
             String bytes = before.bytes() == null || after.bytes() == null
                     ? ""
                     : String.format(
-                            Locale.ROOT, " %12s -> %12s", Console.size(before.bytes()), Console.size(after.bytes()));
+                            Locale.ROOT,
+                            " %12s -> %12s",
+                            Units.megabytes(before.bytes()),
+                            Units.megabytes(after.bytes()));
             console.line(
                     "%-21s %6d -> %5d %,12d -> %,11d%s",
                     node.address(), before.slots(), after.slots(), before.keys(), after.keys(), bytes);

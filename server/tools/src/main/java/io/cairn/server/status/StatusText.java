@@ -1,8 +1,7 @@
 package io.cairn.server.status;
 
-import static io.cairn.server.tool.Console.scaledSize;
-
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.text.Units;
 import io.cairn.server.status.ClusterStatus.Member;
 import io.cairn.server.status.NodeStatus.Archive;
 import io.cairn.server.status.NodeStatus.Backups;
@@ -37,10 +36,10 @@ final class StatusText {
         table.add("Role", role(node));
         table.add(
                 "Data",
-                count(node.keys(), "key") + ", " + scaledSize(node.memoryBytes()) + " of memory"
+                count(node.keys(), "key") + ", " + Units.size(node.memoryBytes()) + " of memory"
                         + (node.diskFreeBytes() == null
                                 ? ""
-                                : ", " + scaledSize(node.diskFreeBytes()) + " free on disk"));
+                                : ", " + Units.size(node.diskFreeBytes()) + " free on disk"));
         if (node.diskLimit() != null) {
             table.add("Limit", diskLimit(node.diskLimit()));
         }
@@ -119,7 +118,7 @@ final class StatusText {
                     node == null ? NONE : String.format(Locale.ROOT, "%,d", node.keys()),
                     lag(member, cluster),
                     promotionMillis == null ? NONE : millis(promotionMillis),
-                    wal == null ? NONE : scaledSize(wal.bytes()) + ", " + duration(wal.oldestSeconds()),
+                    wal == null ? NONE : Units.size(wal.bytes()) + ", " + duration(wal.oldestSeconds()),
                     node == null || node.backups() == null ? NONE : backupAge(node.backups()));
         }
         table.print(console);
@@ -185,10 +184,10 @@ final class StatusText {
     }
 
     private static String diskLimit(DiskLimit limit) {
-        return scaledSize(limit.usedBytes()) + " of maxdisk " + scaledSize(limit.maxBytes()) + " ("
+        return Units.size(limit.usedBytes()) + " of maxdisk " + Units.size(limit.maxBytes()) + " ("
                 + Math.round(100.0 * limit.usedBytes() / limit.maxBytes()) + " %)"
                 + (limit.effectiveMaxBytes() > limit.maxBytes()
-                        ? ", effective limit " + scaledSize(limit.effectiveMaxBytes())
+                        ? ", effective limit " + Units.size(limit.effectiveMaxBytes())
                         : "")
                 + (limit.counting() ? ", counting in progress" : "");
     }
@@ -196,7 +195,7 @@ final class StatusText {
     private static String index(NodeStatus.SearchIndex index) {
         boolean hasProgress = index.state().equals("building") || index.state().equals("catching_up");
         return index.name() + ", " + index.state().replace('_', ' ')
-                + (hasProgress ? " (" + index.percent() + " %)" : "") + ", " + scaledSize(index.diskBytes())
+                + (hasProgress ? " (" + index.percent() + " %)" : "") + ", " + Units.size(index.diskBytes())
                 + " on disk";
     }
 
@@ -231,7 +230,7 @@ final class StatusText {
             return "";
         }
         Long seconds = left.secondsLeft();
-        return ", catching up (" + scaledSize(left.bytesLeft())
+        return ", catching up (" + Units.size(left.bytesLeft())
                 + (seconds == null ? "" : " and about " + duration(seconds)) + " left)";
     }
 
@@ -253,7 +252,7 @@ final class StatusText {
         Long unapplied = replica.applyLagBytes();
         String parts = unreceived == null || unapplied == null || replica.lagBytes() == 0
                 ? ""
-                : " (" + scaledSize(unreceived) + " to receive, " + scaledSize(unapplied) + " to apply)";
+                : " (" + Units.size(unreceived) + " to receive, " + Units.size(unapplied) + " to apply)";
         return replica.address() + ", " + replica.state() + progress(replica.fullResync()) + ", lag "
                 + lag(replica.lagBytes(), replica.lagMillis()) + parts + promotion(replica.promotionMillis()) + counts;
     }
@@ -274,7 +273,7 @@ final class StatusText {
                         .filter(replica -> replica.address().equals(member.address()))
                         .findFirst()
                         .map(replica -> lag(replica.lagBytes(), replica.lagMillis()))
-                        .orElseGet(() -> scaledSize(Math.max(0, primary.offset() - node.offset())));
+                        .orElseGet(() -> Units.size(Math.max(0, primary.offset() - node.offset())));
             }
         }
         return NONE;
@@ -282,9 +281,9 @@ final class StatusText {
 
     private static String lag(long bytes, @Nullable Long millis) {
         if (millis == null || bytes == 0) {
-            return scaledSize(bytes);
+            return Units.size(bytes);
         }
-        return scaledSize(bytes) + ", " + millis(millis);
+        return Units.size(bytes) + ", " + millis(millis);
     }
 
     private static String replicaCheck(ReplicaCheck check) {
@@ -298,14 +297,14 @@ final class StatusText {
         return quorum.state() + ", " + quorum.requiredAcks() + " of "
                 + count(quorum.countingReplicas(), "counting replica")
                 + " must acknowledge, committed offset " + quorum.committedOffset() + ", "
-                + scaledSize(quorum.uncommittedBytes()) + " uncommitted"
+                + Units.size(quorum.uncommittedBytes()) + " uncommitted"
                 + (quorum.waitsFor().isEmpty() ? "" : ", waiting for " + String.join(", ", quorum.waitsFor()));
     }
 
     private static String wal(Wal wal) {
         Long absence = wal.replicaAbsenceSeconds();
-        return scaledSize(wal.bytes()) + " covering " + duration(wal.oldestSeconds()) + ", retention "
-                + scaledSize(wal.retentionBytes())
+        return Units.size(wal.bytes()) + " covering " + duration(wal.oldestSeconds()) + ", retention "
+                + Units.size(wal.retentionBytes())
                 + (absence == null ? "" : " (about " + duration(absence) + " of writes)");
     }
 
@@ -324,7 +323,7 @@ final class StatusText {
         if (archive == null) {
             return "off";
         }
-        return (archive.failing() ? "failing" : "on") + ", lag " + scaledSize(archive.lagBytes())
+        return (archive.failing() ? "failing" : "on") + ", lag " + Units.size(archive.lagBytes())
                 + (archive.gaps() == 0 ? "" : ", " + count(archive.gaps(), "gap"));
     }
 

@@ -44,21 +44,4 @@ public record Console(PrintStream out, PrintStream messages) {
     public void say(String text) {
         messages.println(PROGRAM + ": " + Printable.of(text));
     }
-
-    /** Formats a size in MB, for a column of sizes. */
-    public static String size(long bytes) {
-        return bytes < 10_000 ? bytes + " B" : String.format(Locale.ROOT, "%,.1f MB", (double) bytes / 1e6);
-    }
-
-    /** Formats a size in the largest unit that fits. */
-    public static String scaledSize(long bytes) {
-        String[] units = {"B", "KB", "MB", "GB", "TB"};
-        double size = bytes;
-        int unit = 0;
-        while (size >= 1000 && unit < units.length - 1) {
-            size /= 1000;
-            unit++;
-        }
-        return String.format(Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", size, units[unit]);
-    }
 }

@@ -1,6 +1,6 @@
 package io.cairn.server.top;
 
-import io.cairn.server.tool.Console;
+import io.cairn.platform.text.Units;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.top.Limit.Cause;
 import io.cairn.server.top.Usage.Order;
@@ -105,13 +105,14 @@ final class Diagnosis {
                 Math.max(info.number("longest_script_millis"), interval.before().number("longest_script_millis"));
         if (runningMillis >= RUNNING_SCRIPT_MILLIS) {
             return Cause.SCRIPT.because(
-                    "A script has run for %s, and blocks its keys.", Units.time((double) runningMillis));
+                    "A script has run for %s, and blocks its keys.", Units.duration((double) runningMillis));
         }
         for (Usage script : scripts) {
             double meanMillis = script.cpuMillisPerSecond() / Objects.requireNonNull(script.callsPerSecond());
             if (script.cpuMillisPerSecond() >= LIMITING_MILLIS && meanMillis >= LONG_SCRIPT_MILLIS) {
                 return Cause.SCRIPT.because(
-                        "Scripts (%s) take %s per call, and block their keys.", script.name(), Units.time(meanMillis));
+                        "Scripts (%s) take %s per call, and block their keys.",
+                        script.name(), Units.duration(meanMillis));
             }
         }
         return null;
@@ -144,7 +145,7 @@ final class Diagnosis {
                 : Cause.LARGE_VALUES.because(
                         "Small updates rewrite large values: %s writes %s/s.",
                         culprit(Order.WRITTEN),
-                        Console.scaledSize((long) Objects.requireNonNull(Order.WRITTEN.highest(commands))
+                        Units.size((long) Objects.requireNonNull(Order.WRITTEN.highest(commands))
                                 .writtenBytesPerSecond()));
     }
 
@@ -179,12 +180,13 @@ final class Diagnosis {
     private Limit coldReads() {
         return Cause.COLD_READS.because(
                 "Cold reads: %s waits for the disk, %s per read.",
-                culprit(Order.DISK), Units.time(interval.readMillis()));
+                culprit(Order.DISK), Units.duration(interval.readMillis()));
     }
 
     private Limit fsync() {
         double meanMillis = interval.rate("fsync_wait_usec") / 1000 / interval.rate("fsync_waits");
-        return Cause.FSYNC.because("Replies wait %s for fsync, because of appendfsync always.", Units.time(meanMillis));
+        return Cause.FSYNC.because(
+                "Replies wait %s for fsync, because of appendfsync always.", Units.duration(meanMillis));
     }
 
     /** Waits are counted when they end, so those that span the whole interval are added. */
@@ -208,13 +210,13 @@ final class Diagnosis {
     private @Nullable Limit busyCommand() {
         long runningMillis = info.number("longest_command_millis");
         if (runningMillis >= RUNNING_COMMAND_MILLIS) {
-            return Cause.CPU.because("A command has been in progress for %s.", Units.time((double) runningMillis));
+            return Cause.CPU.because("A command has been in progress for %s.", Units.duration((double) runningMillis));
         }
         Usage busiest = Order.CPU.highest(interval.commands());
         return busiest == null || busiest.cpuMillisPerSecond() < BUSY_COMMAND_MILLIS
                 ? null
                 : Cause.CPU.because(
-                        "%s runs for %s per second.", busiest.name(), Units.time(busiest.cpuMillisPerSecond()));
+                        "%s runs for %s per second.", busiest.name(), Units.duration(busiest.cpuMillisPerSecond()));
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.cairn.server.top;
 
-import io.cairn.server.tool.Console;
+import io.cairn.platform.text.Units;
 import io.cairn.server.top.NodeLoad.Summary;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ final class LoadText {
                     Units.percent(summary.cpuPercent()),
                     Units.percent(summary.cacheHitPercent()),
                     Units.count(summary.diskReadsPerSecond()),
-                    Units.time(summary.diskReadMillis()),
+                    Units.duration(summary.diskReadMillis()),
                     Units.percent((double) summary.compactionDebtPercent()));
         }
         if (nodes.size() > maxNodes) {
@@ -93,10 +93,10 @@ final class LoadText {
                     "Lag of the %s, %s: %s, %s",
                     replicas == 1 ? "replica" : "slowest of " + replicas + " replicas",
                     slowest.address(),
-                    Units.time((double) slowest.lagMillis()),
-                    Console.scaledSize(slowest.lagBytes()));
+                    Units.duration((double) slowest.lagMillis()),
+                    Units.size(slowest.lagBytes()));
         } else if (applyLagMillis != null) {
-            add("Apply lag: %s", Units.time(applyLagMillis.doubleValue()));
+            add("Apply lag: %s", Units.duration(applyLagMillis.doubleValue()));
         }
     }
 
@@ -109,9 +109,9 @@ final class LoadText {
                     Units.shortened(command.name(), NAME_COLUMNS),
                     count(command.callsPerSecond()),
                     count(command.diskReadsPerSecond()),
-                    Units.time(command.diskWaitMillisPerSecond()),
-                    Console.scaledSize((long) command.writtenBytesPerSecond()),
-                    Units.time(command.cpuMillisPerSecond()));
+                    Units.duration(command.diskWaitMillisPerSecond()),
+                    Units.size((long) command.writtenBytesPerSecond()),
+                    Units.duration(command.cpuMillisPerSecond()));
         }
         lines.add("");
         String refusal = node.prefixesMissing();
@@ -124,9 +124,9 @@ final class LoadText {
             add(
                     PREFIX,
                     Units.shortened(prefix.name(), PREFIX_COLUMNS),
-                    Units.time(prefix.diskWaitMillisPerSecond()),
-                    Console.scaledSize((long) prefix.writtenBytesPerSecond()),
-                    Units.time(prefix.cpuMillisPerSecond()));
+                    Units.duration(prefix.diskWaitMillisPerSecond()),
+                    Units.size((long) prefix.writtenBytesPerSecond()),
+                    Units.duration(prefix.cpuMillisPerSecond()));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.top;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.rdb.report.Names;
 import io.cairn.server.stats.PrefixTree;
 import io.cairn.server.tool.Console;
@@ -125,7 +126,7 @@ record SpaceReport(
     void print(Console console, int count) {
         console.line(
                 "%s takes %s, of which %s keys take %s.",
-                address, Console.scaledSize(totalBytes), Units.count((double) keys), Console.scaledSize(liveBytes));
+                address, Units.size(totalBytes), Units.count((double) keys), Units.size(liveBytes));
         console.line("");
         console.line(ROW, "PREFIX", "TYPE", "KEYS", "SIZE", "SHARE", "ERROR");
         prefixes.stream().limit(count).forEach(part -> print(console, part));
@@ -136,8 +137,7 @@ record SpaceReport(
         types.forEach(part -> print(console, part));
         console.line("");
         for (Map.Entry<String, String> part : OTHER) {
-            console.line(
-                    "%-57s %9s", part.getValue(), Console.scaledSize(other.getOrDefault(member(part.getKey()), 0L)));
+            console.line("%-57s %9s", part.getValue(), Units.size(other.getOrDefault(member(part.getKey()), 0L)));
         }
         console.line("");
         if (unflushedRows > 0) {
@@ -153,7 +153,7 @@ record SpaceReport(
                 part.prefix == null ? "all keys" : Units.shortened(part.prefix, PREFIX_COLUMNS),
                 part.type,
                 part.keys == null ? "?" : Units.count(part.keys.doubleValue()),
-                Console.scaledSize(part.bytes),
+                Units.size(part.bytes),
                 Units.percent(100.0 * part.bytes / liveBytes),
                 Units.percent(Math.ceil(100.0 * part.errorBytes / part.bytes)));
     }

@@ -1,5 +1,6 @@
 package io.cairn.server.top;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.Printable;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;

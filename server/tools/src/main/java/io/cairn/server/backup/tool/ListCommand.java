@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
@@ -51,7 +52,7 @@ final class ListCommand implements Callable<Integer> {
                     "%-31s %,13d %12s %16d  %-40s  %s",
                     base.name(),
                     base.keys(),
-                    Console.size(base.bytes()),
+                    Units.megabytes(base.bytes()),
                     base.offset(),
                     dataSetOf(base, catalog),
                     base.version());

@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.backup.archive.Pruning;
 import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.tool.Console;
@@ -56,7 +57,7 @@ final class PruneCommand implements Callable<Integer> {
         if (json.isSet()) {
             console.json(Json.object("base_backups", pruned.bases(), "bytes", pruned.bytes()));
         } else {
-            console.line("%d bases deleted, %s", pruned.bases(), Console.size(pruned.bytes()));
+            console.line("%d bases deleted, %s", pruned.bases(), Units.megabytes(pruned.bytes()));
         }
         if (pruned.dataSets() > 1) {
             console.say("kept the backups of " + pruned.dataSets()

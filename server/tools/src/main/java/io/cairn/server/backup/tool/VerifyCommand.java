@@ -1,5 +1,6 @@
 package io.cairn.server.backup.tool;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Timeline;
 import io.cairn.server.backup.archive.Verification;
@@ -54,7 +55,7 @@ final class VerifyCommand implements Callable<Integer> {
         console.line(
                 "%,d files are intact, %s; the archive reaches %s",
                 found.files(),
-                Console.size(found.bytes()),
+                Units.megabytes(found.bytes()),
                 timelines.get(timelines.size() - 1).end());
         return 0;
     }

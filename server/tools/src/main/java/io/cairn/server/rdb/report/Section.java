@@ -1,7 +1,7 @@
 package io.cairn.server.rdb.report;
 
+import io.cairn.platform.text.Units;
 import io.cairn.server.stats.PrefixTree.Prefix;
-import io.cairn.server.tool.Console;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -131,7 +131,7 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
     }
 
     static String size(long bytes) {
-        return Console.scaledSize(bytes);
+        return Units.size(bytes);
     }
 
     private static String share(Report report, long bytes) {
