@@ -24,6 +24,10 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>tools.jackson.core</groupId>
+      <artifactId>jackson-core</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>test-support</artifactId>
       <scope>test</scope>

@@ -66,6 +66,7 @@ class ArchitectureTest {
                 "org.apache.lucene..",
                 "org.tartarus.snowball..",
                 "picocli..",
+                "tools.jackson.core..",
                 "org.bouncycastle..",
                 "software.amazon.awssdk..",
                 "javax.crypto..",

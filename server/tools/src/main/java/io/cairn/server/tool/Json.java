@@ -1,12 +1,18 @@
 package io.cairn.server.tool;
 
+import java.io.StringWriter;
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /**
  * Writes values as one line of JSON.
@@ -18,6 +24,11 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class Json {
+    private static final JsonFactory FACTORY = JsonFactory.builder()
+            .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES, JsonWriteFeature.WRITE_HEX_UPPER_CASE)
+            .build();
+    private static final Pattern CONTROL = Pattern.compile("\\p{Cc}");
+
     private Json() {}
 
     /** Creates a modifiable object from alternating names and values, which keep their order. */
@@ -29,66 +40,36 @@ public final class Json {
         return object;
     }
 
-    /** Formats a value. */
+    /** Formats a value. All control characters are escaped, also those that JSON allows, because of terminals. */
     public static String text(@Nullable Object value) {
-        StringBuilder out = new StringBuilder();
-        write(value, out);
-        return out.toString();
+        StringWriter text = new StringWriter();
+        try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
+            write(value, out);
+        }
+        return CONTROL.matcher(text.toString())
+                .replaceAll(control -> String.format(
+                        Locale.ROOT, "\\\\u%04x", (int) control.group().charAt(0)));
     }
 
-    private static void write(@Nullable Object value, StringBuilder out) {
-        if (value == null || value instanceof Boolean) {
-            out.append(value);
-        } else if (value instanceof Number number) {
-            out.append(Double.isFinite(number.doubleValue()) ? number : null);
+    private static void write(@Nullable Object value, JsonGenerator out) {
+        if (value == null || (value instanceof Number number && !Double.isFinite(number.doubleValue()))) {
+            out.writeNull();
+        } else if (value instanceof Boolean || value instanceof Number) {
+            out.writeRawValue(value.toString());
         } else if (value instanceof Map<?, ?> members) {
-            writeObject(members, out);
+            out.writeStartObject();
+            members.forEach((name, member) -> write(member, out.writeName(String.valueOf(name))));
+            out.writeEndObject();
         } else if (value instanceof Record record) {
-            writeObject(members(record), out);
+            write(members(record), out);
         } else if (value instanceof Collection<?> elements) {
-            writeArray(elements, out);
-        } else if (value instanceof Enum<?> constant) {
-            writeString(constant.name().toLowerCase(Locale.ROOT), out);
+            out.writeStartArray();
+            elements.forEach(element -> write(element, out));
+            out.writeEndArray();
         } else {
-            writeString(value.toString(), out);
+            out.writeString(
+                    value instanceof Enum<?> constant ? constant.name().toLowerCase(Locale.ROOT) : value.toString());
         }
-    }
-
-    private static void writeObject(Map<?, ?> members, StringBuilder out) {
-        String separator = "";
-        out.append('{');
-        for (Map.Entry<?, ?> member : members.entrySet()) {
-            writeString(String.valueOf(member.getKey()), out.append(separator));
-            write(member.getValue(), out.append(':'));
-            separator = ",";
-        }
-        out.append('}');
-    }
-
-    private static void writeArray(Collection<?> elements, StringBuilder out) {
-        String separator = "";
-        out.append('[');
-        for (Object element : elements) {
-            write(element, out.append(separator));
-            separator = ",";
-        }
-        out.append(']');
-    }
-
-    /** Escapes all control characters, including those that JSON allows, because the output may go to a terminal. */
-    private static void writeString(String text, StringBuilder out) {
-        out.append('"');
-        for (int i = 0; i < text.length(); i++) {
-            char c = text.charAt(i);
-            if (c == '"' || c == '\\') {
-                out.append('\\').append(c);
-            } else if (Character.isISOControl(c)) {
-                out.append(String.format(Locale.ROOT, "\\u%04x", (int) c));
-            } else {
-                out.append(c);
-            }
-        }
-        out.append('"');
     }
 
     @SuppressForbidden // The rule protects the internals of the JDK, and these records are Cairn's own.
