@@ -53,7 +53,7 @@ final class DiskAccounting {
 
     private static final int TABLE_ALIGNMENT = 64;
 
-    /** The hint is saved after this long, and a second more for each megabyte of it. */
+    /** The file is saved after this long, and a second more for each megabyte of it. */
     private static final long SAVE_MILLIS = 10_000;
 
     private static final int SAVED_BYTES_PER_MILLI = 1 << 10;
@@ -75,7 +75,7 @@ final class DiskAccounting {
     private final EngineContext context;
     private final Clock clock;
     private final DataDirectory data;
-    private final Path hint;
+    private final Path file;
     private final MemoryPool pool;
     private final Runnable alarm;
     private final EffectiveLimit limit;
@@ -84,7 +84,7 @@ final class DiskAccounting {
     private volatile long maxTableBytes;
     private volatile long lastBytes; // of the previous keyspace or process
     private volatile boolean mayHaveStaleSlots;
-    private volatile boolean isHintOutdated; // release 1.0 wrote it
+    private volatile boolean isFileOutdated; // release 1.0 wrote it
     private volatile boolean isSavingLimitFailing;
     private volatile boolean closed;
     private MemoryPool.Lease lease = () -> {}; // guarded by this
@@ -101,7 +101,7 @@ final class DiskAccounting {
         this.context = context;
         this.clock = context.clock();
         this.data = data;
-        this.hint = data.root().resolve(EvictionHint.FILE);
+        this.file = data.root().resolve(EvictionFile.FILE);
         this.pool = pool;
         this.alarm = alarm;
         this.limit = limit;
@@ -133,7 +133,7 @@ final class DiskAccounting {
             table = loadTable();
             lease = pool.count(table::bytes);
             if (isFirst) {
-                limit.open(bytes, isHintOutdated, context.keyspace().state().allKeys() > 0);
+                limit.open(bytes, isFileOutdated, context.keyspace().state().allKeys() > 0);
             }
         }
         table.form(context.settings().usageForm(), clock.wallMillis());
@@ -142,15 +142,15 @@ final class DiskAccounting {
 
     private AccessTable loadTable() {
         try {
-            if (Files.exists(hint)) {
-                EvictionHint saved = EvictionHint.read(hint, Math.max(AccessTable.MIN_BYTES, maxTableBytes));
+            if (Files.exists(file)) {
+                EvictionFile saved = EvictionFile.read(file, Math.max(AccessTable.MIN_BYTES, maxTableBytes));
                 lastBytes = saved.liveBytes();
-                isHintOutdated = saved.isOfFirstRelease();
+                isFileOutdated = saved.isOfFirstRelease();
                 mayHaveStaleSlots = true;
                 return saved.table();
             }
         } catch (IOException e) {
-            LOG.warn("ignoring the saved access statistics of keys file={} reason=\"{}\"", hint, e.toString());
+            LOG.warn("ignoring the saved access statistics of keys file={} reason=\"{}\"", file, e.toString());
         }
         return new AccessTable(tableBytes(SHRINKS_TO), context.settings().usageForm(), clock.wallMillis());
     }
@@ -191,7 +191,7 @@ final class DiskAccounting {
         if (table == null || keyspace.failure() != null) {
             return false;
         }
-        if (saveLimit() && isHintOutdated) {
+        if (saveLimit() && isFileOutdated) {
             save(table); // the next start would otherwise take the directory for one of release 1.0 again
         }
         LiveSize size = keyspace.liveSize();
@@ -262,7 +262,7 @@ final class DiskAccounting {
         }
         long beganMillis = clock.monotonicMillis();
         try {
-            // An outdated hint can then cause no more eviction than the writes during the count need.
+            // An outdated file can then cause no more eviction than the writes during the count need.
             long fileBytes = store instanceof DiskStore disk ? disk.fileBytes() : 0;
             size.assume(Math.min(Math.min(lastBytes, maxBytes), fileBytes));
             if (!scan(keyspace, size, size::counted) || (size.needsScan() && !enlargeSample(keyspace, size))) {
@@ -363,12 +363,12 @@ final class DiskAccounting {
 
     private void save(AccessTable table) {
         LiveSize size = context.keyspace().liveSize();
-        isHintOutdated &= isSavingLimitFailing;
+        isFileOutdated &= isSavingLimitFailing;
         try {
-            new EvictionHint(size != null && size.isComplete() ? size.bytes() : lastBytes, table, isHintOutdated)
-                    .write(hint);
+            new EvictionFile(size != null && size.isComplete() ? size.bytes() : lastBytes, table, isFileOutdated)
+                    .write(file);
         } catch (IOException e) {
-            LOG.warn("cannot save the access statistics of keys file={} reason=\"{}\"", hint, e.toString());
+            LOG.warn("cannot save the access statistics of keys file={} reason=\"{}\"", file, e.toString());
         }
     }
 
@@ -377,7 +377,7 @@ final class DiskAccounting {
         closed = true;
     }
 
-    /** Saves the hint, after the last {@link #runOnce} has returned. */
+    /** Saves the file, after the last {@link #runOnce} has returned. */
     synchronized void close() {
         AccessTable table = context.accessTable();
         if (table != null) {

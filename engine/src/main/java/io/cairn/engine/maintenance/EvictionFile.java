@@ -19,7 +19,7 @@ import java.nio.file.Path;
  *
  * <p><i>Confined to one thread at a time.</i>
  */
-record EvictionHint(long liveBytes, AccessTable table, boolean isOfFirstRelease) {
+record EvictionFile(long liveBytes, AccessTable table, boolean isOfFirstRelease) {
     static final String FILE = "EVICTION";
 
     private static final int MAGIC = 0x45564931;
@@ -38,7 +38,7 @@ record EvictionHint(long liveBytes, AccessTable table, boolean isOfFirstRelease)
      *
      * @throws IOException if it is missing, corrupt or of another version, or its table exceeds {@code maxTableBytes}
      */
-    static EvictionHint read(Path file, long maxTableBytes) throws IOException {
+    static EvictionFile read(Path file, long maxTableBytes) throws IOException {
         try (StateFile.BinaryInput in = new StateFile.BinaryInput(file)) {
             in.requireMagic(MAGIC);
             long liveBytes = in.readLong();
@@ -48,7 +48,7 @@ record EvictionHint(long liveBytes, AccessTable table, boolean isOfFirstRelease)
             if (last >= 0 && last != 1) {
                 throw new IOException("the file has an unknown format");
             }
-            return new EvictionHint(liveBytes, table, last < 0);
+            return new EvictionFile(liveBytes, table, last < 0);
         }
     }
 }
