@@ -9,8 +9,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.hint.Hint;
-import io.cairn.engine.keyspace.hint.HintLog;
-import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.state.Divergence;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
@@ -110,6 +108,7 @@ public final class CommandApplier {
     private final RequestDecoder decoder = RequestDecoder.ofStream();
     private final List<Queued> unit = new ArrayList<>();
     private final StreamState stream;
+    private final ReplayAids aids;
     private final UnitHeap heap = new UnitHeap();
     private final LongConsumer onChanges = this::reserveForChanges;
 
@@ -117,11 +116,7 @@ public final class CommandApplier {
     private Mechanism caller = Mechanism.LINK;
     private long unitsPerCommit = Switch.REPLAY_COMMIT_UNITS.value();
     private boolean prefetches = Switch.REPLAY_PREFETCH.isOn();
-    private @Nullable CommandPrefetcher prefetcher;
-    private @Nullable KeyWindow window;
     private @Nullable CommandLookahead lookahead;
-    private @Nullable ReplayHints hints;
-    private @Nullable OldRows oldRows;
     private long unchangedFrom; // position after the last unit that had commands
     private long runNanos; // when the last command of the current run ended; 0 outside a run
     private long lastMillis; // the timestamp of the last command
@@ -145,6 +140,7 @@ public final class CommandApplier {
         this.mayBlock = batch.mayWaitForDisk();
         this.unitPrefetcher = new RowPrefetcher(batch.context());
         this.stream = new StreamState(Math.max(db, 0));
+        this.aids = new ReplayAids(batch, executor, stream, () -> commit(lastMillis));
         this.appliedDb = stream.db();
         this.decoded = position;
         this.applied = position;
@@ -165,9 +161,7 @@ public final class CommandApplier {
 
     /** Uses the hints of a keyspace. The stream must be its WAL. */
     void useHintsOf(Keyspace keyspace) {
-        HintLog log = keyspace.hints();
-        hints = log == null || !Switch.REPLAY_HINTS.isOn() ? null : new ReplayHints(keyspace, log, applied);
-        oldRows = log == null ? null : new OldRows(batch.context(), keyspace, log, applied);
+        aids.useHintsOf(keyspace, applied);
         unchangedFrom = applied;
     }
 
@@ -177,25 +171,9 @@ public final class CommandApplier {
      */
     CommandLookahead lookAhead(WalCommands reader) {
         CommandLookahead commands = read(reader, new CommandLookahead(reader, batch.context(), executor));
-        if (!prefetches) {
-            return commands;
+        if (prefetches) {
+            aids.prefetch(reader, commands, applied);
         }
-        CommandPrefetcher rows = new CommandPrefetcher(
-                batch.context(),
-                executor,
-                commands::upcoming,
-                end -> hints != null && hints.expects(end),
-                oldRows == null ? null : oldRows.from(applied));
-        KeyWindow keys =
-                new KeyWindow(batch.context(), executor, reader, oldRows == null ? null : oldRows.from(applied));
-        commands.beforeGroup(() -> {
-            if (keys.isDue(rows.isActive())) {
-                commit(lastMillis); // clients may be waiting for the locks of the batch
-                keys.load(stream.db(), hints != null && hints.areAhead());
-            }
-        });
-        prefetcher = rows;
-        window = keys;
         return commands;
     }
 
@@ -273,10 +251,7 @@ public final class CommandApplier {
         if (lookahead != null && lookahead.isFirstOfGroup()) {
             runNanos = 0; // decoding is no part of a command's duration
         }
-        while (hints != null && !stream.isWithinUnit() && hints.beginsAt(applied)) {
-            commit(nowMillis);
-            hints.admit();
-        }
+        aids.beforeCommand(applied);
         String checkId = null;
         switch (stream.advance(args)) {
             case SELECT, MULTI, EXEC, NONE -> {}
@@ -288,10 +263,7 @@ public final class CommandApplier {
             }
             case OTHER -> queue(args, end);
         }
-        if (prefetcher != null && prefetcher.advance(end, stream.db())) {
-            commit(nowMillis); // clients may be waiting for the locks of the batch
-            prefetcher.await(end);
-        }
+        aids.awaitRows(end);
         if (!stream.isWithinUnit()) {
             if (checkId != null) {
                 requireMayBlock(nowMillis);
@@ -317,7 +289,7 @@ public final class CommandApplier {
         for (byte[] arg : args) {
             unitBytes += ARGUMENT_BYTES + arg.length;
         }
-        unit.add(new Queued(stream.db(), args, hints == null ? null : hints.take(end)));
+        unit.add(new Queued(stream.db(), args, aids.takeHint(end)));
         reserveForCommands(0);
     }
 
@@ -393,21 +365,13 @@ public final class CommandApplier {
                         committed, ControlCommand.asksForSynced(unit.get(0).args()));
             }
         } else if (!unit.isEmpty()) {
-            compareCounts(nowMillis);
+            aids.compareCounts(unchangedFrom, applied);
             run(end, nowMillis);
             unchangedFrom = end;
         }
         applied = end;
         appliedDb = stream.db();
         units++;
-    }
-
-    private void compareCounts(long nowMillis) {
-        KeyCounts counts = oldRows == null ? null : oldRows.takeCounts(unchangedFrom, applied);
-        if (oldRows != null && counts != null) {
-            commit(nowMillis);
-            oldRows.compare(counts, applied);
-        }
     }
 
     private void run(long end, long nowMillis) {
@@ -504,7 +468,7 @@ public final class CommandApplier {
         batch.mode().streaming(true);
         try {
             beginUnit();
-            boolean hasOldRows = oldRows != null && !isExclusiveUnit && oldRows.supply(batch, unchangedFrom, applied);
+            boolean hasOldRows = !isExclusiveUnit && aids.supplyOldRows(unchangedFrom, applied);
             executeCommands(end, ofUnit, batch.mode().uses(Mechanism.OLD_ROW, hasOldRows));
             batch.endUnit();
             batch.replayed(end, stream.db()); // per unit, so that any commit of the batch includes the offset
@@ -525,8 +489,7 @@ public final class CommandApplier {
         mode.uses(Mechanism.EXCLUSIVE, isExclusiveUnit);
         mode.uses(Mechanism.RUN, runNanos != 0);
         mode.uses(Mechanism.SHARED_BATCH, unchangedFrom > committed);
-        mode.uses(Mechanism.PREFETCH, prefetcher != null && prefetcher.hasPrefetchedAfter(applied));
-        mode.uses(Mechanism.KEY_WINDOW, window != null && window.covers(end));
+        aids.trace(mode, applied, end);
         mode.uses(Mechanism.MAXDISK, keyspace.liveSize() != null);
         mode.uses(Mechanism.MEMORY_ENGINE, keyspace.readPool() == null);
         ReplayTrace.met(mode.mechanisms());
@@ -559,7 +522,8 @@ public final class CommandApplier {
                 requireDatabase(command.db());
                 if (!SlotControlRecord.isOne(command.args())) {
                     batch.mode().replays(dialects.apply(applied));
-                    isHinted |= batch.mode().uses(Mechanism.HINT, useHint(command));
+                    isHinted |=
+                            batch.mode().uses(Mechanism.HINT, aids.use(command.hint(), command.db(), command.args()));
                     call(command);
                     compareWithPrimary(command.args(), end);
                 } else if (SlotControlRecord.isOfLost(command.args())) {
@@ -589,11 +553,6 @@ public final class CommandApplier {
                 batch.release(before);
             }
         }
-    }
-
-    private boolean useHint(Queued command) {
-        Hint hint = command.hint();
-        return hint != null && hints != null && hints.use(hint, batch, command.db(), command.args());
     }
 
     private void call(Queued command) {
