@@ -25,7 +25,7 @@ class JsonTest {
     @Test
     void escapesQuotesAndAllControlCharacters() {
         assertEquals(
-                "{\"a\\\"\":\"\\\\\\u000a\\u001b\\u007f\\u009bé\"}",
+                "{\"a\\\"\":\"\\\\\\n\\u001b\\u007f\\u009bé\"}",
                 Json.text(Json.object("a\"", "\\\n\033\177\233é")));
     }
 }
