@@ -24,7 +24,6 @@ import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.engine.recovery.DirectoryOpener;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.recovery.StartupCheck;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
@@ -120,19 +119,17 @@ public final class Engine implements Closeable {
     /**
      * Opens and recovers the data directory, initializing it if it is empty.
      *
-     * @param seed the initial data for a memory-engine WAL that has no image, as written by earlier versions
      * @throws IOException if the directory is in use, corrupt or from a later version; nothing has been changed then
      */
-    public static Engine open(EngineOptions options, CommandExecutor executor, SnapshotSource seed) throws IOException {
-        return open(options, executor, seed, StepObserver.NONE);
+    public static Engine open(EngineOptions options, CommandExecutor executor) throws IOException {
+        return open(options, executor, StepObserver.NONE);
     }
 
     /** Opens the data directory with an observer of the steps that change durable data. */
-    public static Engine open(EngineOptions options, CommandExecutor executor, SnapshotSource seed, StepObserver steps)
-            throws IOException {
+    public static Engine open(EngineOptions options, CommandExecutor executor, StepObserver steps) throws IOException {
         Engine engine = take(options, executor, steps);
         try {
-            engine.recover(seed);
+            engine.recover();
             return engine;
         } catch (IOException | RuntimeException e) {
             engine.storageWatch.calls().close();
@@ -160,13 +157,13 @@ public final class Engine implements Closeable {
     }
 
     /** Recovers the data as {@link #open} does. Batches may run concurrently. */
-    public void recover(SnapshotSource seed) throws IOException {
+    public void recover() throws IOException {
         String examined = startupCheck.await();
         EngineContext detached = new EngineContext(context.clock(), context.steps());
         int diskThreads = context.settings().fixedDiskThreads();
         detached.configure(old -> old.withLimits(options.limits()).withFixedDiskThreads(diskThreads));
         CommittableBatch replaying = new CommittableBatch(detached, true);
-        DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor, seed);
+        DirectoryOpener opening = new DirectoryOpener(data, options, examined, detached, replaying, executor);
         DataDirectory.@Nullable Current current = data.current();
         data.requireComplete();
         detached.primary(current == null || !current.replica());

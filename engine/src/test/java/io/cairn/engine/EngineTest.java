@@ -19,6 +19,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.maintenance.Collector;
+import io.cairn.engine.recovery.MissingImage;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
@@ -72,7 +73,7 @@ class EngineTest {
     }
 
     private Engine open(boolean memory) throws IOException {
-        return Engine.open(options(memory), commands, SnapshotSource.NONE);
+        return Engine.open(options(memory), commands);
     }
 
     private CommittableBatch batch(Engine engine) {
@@ -285,7 +286,8 @@ class EngineTest {
             sink.string(0, "a".getBytes(US_ASCII), -1, "as saved".getBytes(US_ASCII));
             return position;
         };
-        try (Engine engine = Engine.open(options(true), commands, snapshot)) {
+        MissingImage.rebuild(options(true), snapshot);
+        try (Engine engine = open(true)) {
             assertEquals("as saved", value(engine, 0, "a"));
             assertEquals("2", value(engine, 0, "b2"));
         }
@@ -608,7 +610,7 @@ class EngineTest {
                 TestClock.following(clock::get),
                 there.newId(),
                 Limits.DEFAULT);
-        try (Engine crashed = Engine.open(moved, commands, SnapshotSource.NONE)) {
+        try (Engine crashed = Engine.open(moved, commands)) {
             assertEquals(100, contents(crashed).size());
             assertEquals(id, crashed.identity().id(), "the kernel still runs, so the page cache lost nothing");
             Wal wal = Wal.require(crashed.wal());

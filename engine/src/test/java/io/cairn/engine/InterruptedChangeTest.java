@@ -12,7 +12,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryRestore;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalOptions;
@@ -40,7 +39,7 @@ class InterruptedChangeTest {
     }
 
     private Engine open() throws IOException {
-        return Engine.open(options(), new SimpleCommands(), SnapshotSource.NONE);
+        return Engine.open(options(), new SimpleCommands());
     }
 
     private Path current() {
@@ -106,8 +105,7 @@ class InterruptedChangeTest {
     void memoryEngineWithoutWalRefusesToDiscardExistingData() throws IOException {
         open().close();
         EngineOptions volatileMemory = options().inMemory(false);
-        IOException refused = assertThrows(
-                IOException.class, () -> Engine.open(volatileMemory, new SimpleCommands(), SnapshotSource.NONE));
+        IOException refused = assertThrows(IOException.class, () -> Engine.open(volatileMemory, new SimpleCommands()));
         assertTrue(String.valueOf(refused.getMessage()).contains("would discard"), refused.getMessage());
         open().close();
     }
@@ -142,7 +140,7 @@ class InterruptedChangeTest {
     @Test
     void idsMayChangeManyTimesBeforeTheNextCrash() throws IOException {
         Path data = path.resolve("data");
-        try (Engine engine = Engine.open(options(), new SimpleCommands(), SnapshotSource.NONE, step -> {
+        try (Engine engine = Engine.open(options(), new SimpleCommands(), step -> {
             if (step == Step.IDENTITY_LOGGED) {
                 copy(data);
             }
@@ -154,8 +152,7 @@ class InterruptedChangeTest {
             copy(data);
         }
         for (int i = 1; i <= copies; i++) {
-            Engine.open(options(path.resolve("copy" + i)), new SimpleCommands(), SnapshotSource.NONE)
-                    .close();
+            Engine.open(options(path.resolve("copy" + i)), new SimpleCommands()).close();
         }
         assertEquals(4, copies);
     }
@@ -163,7 +160,7 @@ class InterruptedChangeTest {
     @Test
     void emptyKeyspaceSurvivesCrashDuringIdChange() throws IOException {
         open().close();
-        try (Engine engine = Engine.open(options(), new SimpleCommands(), SnapshotSource.NONE, step -> {
+        try (Engine engine = Engine.open(options(), new SimpleCommands(), step -> {
             if (step == Step.IDENTITY_LOGGED) {
                 copy(path.resolve("data"));
             }
@@ -171,7 +168,7 @@ class InterruptedChangeTest {
             engine.beginHistory();
         }
         assertEquals(1, copies);
-        try (Engine engine = Engine.open(options(path.resolve("copy1")), new SimpleCommands(), SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options(path.resolve("copy1")), new SimpleCommands())) {
             assertTrue(engine.isNew());
         }
     }
@@ -179,7 +176,7 @@ class InterruptedChangeTest {
     @Test
     void dataSurvivesCrashDuringIdReset() throws IOException {
         SimpleCommands commands = new SimpleCommands();
-        try (Engine engine = Engine.open(options(), commands, SnapshotSource.NONE, step -> {
+        try (Engine engine = Engine.open(options(), commands, step -> {
             if (step == Step.IDENTITY_LOGGED) {
                 copy(path.resolve("data"));
             }
@@ -193,7 +190,7 @@ class InterruptedChangeTest {
         }
         assertTrue(copies > 0);
         for (int i = 1; i <= copies; i++) {
-            try (Engine engine = Engine.open(options(path.resolve("copy" + i)), commands, SnapshotSource.NONE)) {
+            try (Engine engine = Engine.open(options(path.resolve("copy" + i)), commands)) {
                 assertEquals(1, engine.keyspace().state().keys(0));
             }
         }

@@ -9,7 +9,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -64,7 +63,7 @@ class KeyFilterRollbackTest {
                 TestClock.stopped(1_000_000),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        return Engine.open(options, commands, SnapshotSource.NONE, StepObserver.NONE);
+        return Engine.open(options, commands, StepObserver.NONE);
     }
 
     private void run(Engine engine, String... words) {

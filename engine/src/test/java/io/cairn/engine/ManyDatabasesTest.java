@@ -8,7 +8,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -40,7 +39,7 @@ class ManyDatabasesTest {
                 TestClock.stopped(1_000_000),
                 chosen.newId(),
                 Limits.DEFAULT);
-        return Engine.open(options, commands, SnapshotSource.NONE);
+        return Engine.open(options, commands);
     }
 
     private void run(Engine engine, int db, String... words) {

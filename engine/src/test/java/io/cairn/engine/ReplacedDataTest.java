@@ -12,7 +12,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.ReplacedData;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
@@ -54,7 +53,7 @@ class ReplacedDataTest {
 
     private Engine open(Path directory, boolean memory) throws IOException {
         EngineOptions options = TestOptions.small(directory, memory, WalOptions.defaults(), clock);
-        return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.at(step));
+        return Engine.open(options, commands, step -> observer.at(step));
     }
 
     /** Opens a replica that has two keys. */

@@ -10,7 +10,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.wal.Pin;
@@ -43,7 +42,7 @@ class RewindTest {
     private Engine open(Path directory, boolean memory, StepObserver steps) throws IOException {
         EngineOptions options =
                 TestOptions.small(directory, false, WalOptions.defaults().withSegmentBytes(200), clock);
-        return Engine.open(memory ? options.inMemory(true) : options, commands, SnapshotSource.NONE, steps);
+        return Engine.open(memory ? options.inMemory(true) : options, commands, steps);
     }
 
     private void run(Engine engine, int db, String... words) {

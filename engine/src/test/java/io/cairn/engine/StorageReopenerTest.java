@@ -11,7 +11,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.string.Strings;
@@ -78,7 +77,7 @@ class StorageReopenerTest {
             }
         };
         Map<String, String> expected = new TreeMap<>(Map.of("0:flushed", "1", "1:logged", "2"));
-        try (Engine engine = Engine.open(options(memory), commands, SnapshotSource.NONE, steps)) {
+        try (Engine engine = Engine.open(options(memory), commands, steps)) {
             run(engine, 0, "SET", "flushed", "1");
             engine.keyspace().flush();
             run(engine, 1, "SET", "logged", "2");
@@ -101,7 +100,7 @@ class StorageReopenerTest {
                 expected.put("1:accepted", "5");
             }
         }
-        try (Engine engine = Engine.open(options(memory), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options(memory), commands)) {
             assertEquals(expected, contents(engine));
         }
     }
@@ -187,7 +186,7 @@ class StorageReopenerTest {
 
     /** Opens an engine that fails at each step in {@link #faults} once, in that order. */
     private Engine open(boolean memory) throws IOException {
-        return Engine.open(options(memory), commands, SnapshotSource.NONE, step -> {
+        return Engine.open(options(memory), commands, step -> {
             if (faults.peek() == step) {
                 faults.remove();
                 throw new StorageException("the disk is gone");

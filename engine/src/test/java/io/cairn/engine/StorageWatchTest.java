@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
@@ -48,7 +47,7 @@ class StorageWatchTest {
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
-        engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands);
         Wal.require(engine.wal()).policy(SyncPolicy.NO); // A real sync could be in progress at any time.
         watch = engine.storageWatch();
     }

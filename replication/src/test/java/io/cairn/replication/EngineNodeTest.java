@@ -10,7 +10,6 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.testing.Seeded;
@@ -54,7 +53,7 @@ class EngineNodeTest {
                 defaults.clock(),
                 defaults.newId(),
                 defaults.limits());
-        engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE);
+        engine = Engine.open(options, new SimpleCommands());
         node = new EngineNode(engine, () -> QuorumSettings.DEFAULTS);
         node.load();
         node.save(STATE);
@@ -68,7 +67,7 @@ class EngineNodeTest {
     private VoterState restart(String nextBootId) throws IOException {
         engine.close();
         bootId = nextBootId;
-        engine = Engine.open(engine.options(), new SimpleCommands(), SnapshotSource.NONE);
+        engine = Engine.open(engine.options(), new SimpleCommands());
         node = new EngineNode(engine, () -> QuorumSettings.DEFAULTS);
         return node.load();
     }

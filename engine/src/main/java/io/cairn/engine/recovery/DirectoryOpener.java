@@ -3,20 +3,16 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
-import io.cairn.engine.directory.Loader;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedBound;
-import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.Applier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.UnitFailedException;
 import io.cairn.engine.resp.ProtocolException;
-import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.platform.time.Stopwatch;
-import io.cairn.wal.ExaminedWal;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
@@ -49,7 +45,6 @@ public final class DirectoryOpener {
     private final EngineContext context;
     private final CommittableBatch batch;
     private final CommandExecutor executor;
-    private final SnapshotSource seed;
     private Applier.@Nullable Stop stop;
 
     /**
@@ -61,15 +56,13 @@ public final class DirectoryOpener {
             @Nullable String examined,
             EngineContext context,
             CommittableBatch batch,
-            CommandExecutor executor,
-            SnapshotSource seed) {
+            CommandExecutor executor) {
         this.data = data;
         this.options = options;
         this.examined = examined;
         this.context = context;
         this.batch = batch;
         this.executor = executor;
-        this.seed = seed;
     }
 
     /** Returns the failure at which the replay of a replica's WAL stopped, or null. */
@@ -178,87 +171,14 @@ public final class DirectoryOpener {
             requireNothingToLose(name);
             return firstGeneration();
         }
-        if (!Files.exists(data.image(name)) && !makeImage(current)) {
-            return firstGeneration();
+        if (!Files.exists(data.image(name))) {
+            if (!Files.exists(data.store(name))) { // see MissingImage
+                throw new IOException("cannot rebuild the in-memory data: image " + data.image(name) + " is missing");
+            }
+            Generation.takeRenewedLog(data, name);
+            Generation.takeRowsIntoMemory(data, options, name);
         }
         return Generation.open(data, options, name);
-    }
-
-    /**
-     * Creates the missing image of a generation: from the RocksDB store if there is one, otherwise from the dump file
-     * if the WAL continues from it. Versions that predate images could also start from a WAL with the complete history.
-     *
-     * @return false if this is a replica with nothing to start from, which will get the data from its primary
-     * @throws IOException if data would be lost
-     */
-    private boolean makeImage(DataDirectory.Current current) throws IOException {
-        String name = current.generation();
-        Generation.takeRenewedLog(data, name);
-        if (Files.exists(data.store(name))) {
-            Generation.takeRowsIntoMemory(data, options, name);
-            return true;
-        }
-        ExaminedWal log = Generation.examineLog(data, options, name, 0);
-        boolean logHasAll = log.start() == 0 && log.version() == 1 && !current.replica();
-        MemoryRowStore store = new MemoryRowStore();
-        Loader loader = loader(store, log);
-        SnapshotSource.@Nullable Position position = load(loader, log, logHasAll);
-        if (position != null && fits(log, position)) {
-            loader.finish(position.offset(), streamDb(name, log, position));
-            Generation.firstImage(data, options, name, store, position.offset());
-        } else if (logHasAll) {
-            MemoryRowStore empty = new MemoryRowStore();
-            loader(empty, log).finish();
-            Generation.firstImage(data, options, name, empty, 0);
-        } else if (current.replica() && seed.hasPrimary()) {
-            LOG.warn(
-                    "cannot rebuild the replica's in-memory data; a full resync will follow log_start={}", log.start());
-            return false;
-        } else {
-            throw new IOException("cannot rebuild the in-memory data: image " + data.image(name)
-                    + " is missing and no dump file matches the replication history of WAL " + data.wal(name)
-                    + ", which begins at position " + log.start() + "; put one of them back, or move " + data.root()
-                    + " away" + (current.replica() ? ", or start with replicaof: its primary has the data" : ""));
-        }
-        return true;
-    }
-
-    private Loader loader(MemoryRowStore store, ExaminedWal log) {
-        return new Loader(
-                store,
-                AppliedState.empty(log.identity(), options.databases(), options.slots(), 0, -1),
-                context.settings().limits());
-    }
-
-    private SnapshotSource.@Nullable Position load(Loader loader, ExaminedWal log, boolean logHasAll)
-            throws IOException {
-        try {
-            return seed.load(loader);
-        } catch (IOException e) {
-            String without = logHasAll
-                    ? "move it away: the WAL contains all data"
-                    : "move " + data.root() + " away: without it the WAL, which begins at position " + log.start()
-                            + ", is unusable";
-            throw new IOException(e.getMessage() + "; put a good copy in its place, or " + without, e);
-        }
-    }
-
-    /** Returns the database that the stream has selected at a dump's offset. Dumps of some versions omit it. */
-    private int streamDb(String name, ExaminedWal log, SnapshotSource.Position position) throws IOException {
-        if (position.streamDb() >= 0 || position.offset() > log.end()) {
-            return position.streamDb();
-        }
-        String id = options.newId().get();
-        try (Wal wal = Generation.openWal(data, options, name, 0, -1, id)) {
-            return wal.streamDbAt(position.offset());
-        }
-    }
-
-    /**
-     * A dump may be ahead of a WAL that lost its tail in a power failure. The WAL then restarts at the dump's offset.
-     */
-    private static boolean fits(ExaminedWal log, SnapshotSource.Position position) {
-        return log.identity().isValid(position.id(), position.offset()) && position.offset() >= log.start();
     }
 
     /** The memory engine without a WAL starts empty every time. Existing files belong to a different configuration. */

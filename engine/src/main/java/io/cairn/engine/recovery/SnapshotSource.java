@@ -5,7 +5,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A snapshot file and its WAL offset. The memory engine started from such a file before images were introduced.
+ * A snapshot file and its WAL offset, from which a {@link MissingImage} can be rebuilt.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -13,6 +13,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.recovery.MissingImage;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.ReplicaWalWriter;
 import io.cairn.engine.rows.CorruptStoreException;
@@ -72,7 +73,8 @@ class ImageTest {
     }
 
     private Engine open(SnapshotSource seed) throws IOException {
-        return Engine.open(options(), commands, seed);
+        MissingImage.rebuild(options(), seed);
+        return Engine.open(options(), commands);
     }
 
     private void write(Engine engine, String key, String value) {
@@ -106,8 +108,8 @@ class ImageTest {
         try (Engine engine = open()) {
             write(engine, "precious", "1");
         }
-        IOException refusal = assertThrows(
-                IOException.class, () -> Engine.open(EngineOptions.defaults(data()), commands, SnapshotSource.NONE));
+        IOException refusal =
+                assertThrows(IOException.class, () -> Engine.open(EngineOptions.defaults(data()), commands));
         assertTrue(refusal.getMessage().contains("start with engine memory"), refusal.getMessage());
         try (Engine engine = open()) {
             assertEquals("1", read(engine, "precious"));

@@ -11,7 +11,6 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.testing.LiveDirectory;
@@ -46,7 +45,7 @@ class CorruptionTest {
     private Path directory;
 
     private Engine open() throws IOException {
-        return Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
+        return Engine.open(EngineOptions.defaults(directory).withClock(clock), commands);
     }
 
     private String text(int bytes) {

@@ -9,7 +9,6 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
@@ -35,7 +34,7 @@ class EvictorTest {
     @Test
     void janitorEvictsWithoutClientWrites() throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
-        try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, commands)) {
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 5000; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(100));
@@ -55,7 +54,7 @@ class EvictorTest {
     @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
     void refusesOnlyWhenNoKeyIsLeftNotWhenTheLastIsInUse(Eviction.Order order) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(false);
-        try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, commands)) {
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             CommittableBatch other = new CommittableBatch(engine.context(), true);
             commands.run(batch, NOW, 0, "SET", "goes", "v", "PXAT", "9000000");

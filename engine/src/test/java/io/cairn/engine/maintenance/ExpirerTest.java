@@ -12,7 +12,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.hash.HashEdit;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.testing.peer.Await;
@@ -35,7 +34,7 @@ class ExpirerTest {
 
     private Engine open(boolean memory) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).withClock(engineClock);
-        return Engine.open(memory ? options.inMemory(false) : options, commands, SnapshotSource.NONE);
+        return Engine.open(memory ? options.inMemory(false) : options, commands);
     }
 
     private void set(CommittableBatch batch, String key, long livesMillis) {

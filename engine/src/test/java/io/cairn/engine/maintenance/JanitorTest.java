@@ -12,7 +12,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.wal.Wal;
@@ -85,7 +84,7 @@ class JanitorTest {
                 gate.hold();
             }
         };
-        return Engine.open(options, commands, SnapshotSource.NONE, steps);
+        return Engine.open(options, commands, steps);
     }
 
     private void run(Engine engine, String... words) {

@@ -13,7 +13,6 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
@@ -51,7 +50,6 @@ class NearlyFullDiskTest {
                         usual.newId(),
                         usual.limits()),
                 commands,
-                SnapshotSource.NONE,
                 step -> {
                     if (step == Step.BEFORE_ROWS && failing) {
                         throw new StorageException("Disk quota exceeded");

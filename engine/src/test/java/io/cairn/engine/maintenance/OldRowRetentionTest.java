@@ -12,7 +12,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.hint.KeyCounts;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.hint.OldRowLog;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
@@ -39,7 +38,7 @@ class OldRowRetentionTest {
                 TestClock.following(() -> 1),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, commands)) {
             OldRowLog rows = engine.keyspace().hints().oldRows();
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 300; i++) {

@@ -92,7 +92,7 @@ class SlotsTest {
     private Engine open(boolean memory, boolean inSlots) throws IOException {
         EngineOptions options =
                 TestOptions.small(directory, memory, WalOptions.defaults(), TestClock.stopped(1_000_000));
-        Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS, SnapshotSource.NONE);
+        Engine engine = Engine.open(inSlots ? options.inSlots() : options, COMMANDS);
         batch = new CommittableBatch(engine.context(), true);
         return engine;
     }

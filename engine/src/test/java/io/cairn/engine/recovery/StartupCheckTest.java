@@ -29,8 +29,7 @@ class StartupCheckTest {
     void findsCompleteGenerationAndCreatesNoMissingFiles() throws IOException {
         Path directory = temporary.resolve("data");
         assertNull(look());
-        Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE)
-                .close();
+        Engine.open(EngineOptions.defaults(directory), new SimpleCommands()).close();
         assertEquals("gen-000001", look());
 
         Path store = directory.resolve("gen-000001/store");

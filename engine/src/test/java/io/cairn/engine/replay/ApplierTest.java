@@ -20,7 +20,6 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
@@ -74,7 +73,7 @@ class ApplierTest {
                 TestClock.following(() -> now),
                 chosen.newId(),
                 Limits.DEFAULT);
-        return Engine.open(options, commands, SnapshotSource.NONE, step -> observer.accept(step));
+        return Engine.open(options, commands, step -> observer.accept(step));
     }
 
     private Engine replica(boolean memory) throws IOException {

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.resp.RequestTooLargeException;
@@ -33,7 +32,7 @@ class CommandLookaheadTest {
     void returnsWhatThePlainReaderReturns(long seed, @TempDir Path directory) throws IOException {
         SplittableRandom random = new SplittableRandom(seed);
         SimpleCommands executor = new SimpleCommands();
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor)) {
             for (int round = 0; round < 100; round++) {
                 byte[] log = log(random);
                 int readBytes = 1 + random.nextInt(50_000);
@@ -74,7 +73,7 @@ class CommandLookaheadTest {
         log.writeBytes(RequestEncoder.encode("SET", "small", "v"));
         log.writeBytes(RequestEncoder.encode("SET", "large", "v".repeat(5000)));
         SimpleCommands executor = new SimpleCommands();
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE);
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor);
                 WalCommands reader = reader(log.toByteArray(), 500)) {
             CommandLookahead ahead = new CommandLookahead(reader, engine.context(), executor);
             assertNotNull(ahead.next(0, earlierLimit));

@@ -16,7 +16,6 @@ import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -87,7 +86,7 @@ class ImmediateApplyTest {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW));
-        engine = Engine.open(options, new Executor(), SnapshotSource.NONE, step -> observer.accept(step));
+        engine = Engine.open(options, new Executor(), step -> observer.accept(step));
         engine.follow();
         engine.applier().onCheckMarker(markers::add);
         client = new CommittableBatch(engine.context(), true);

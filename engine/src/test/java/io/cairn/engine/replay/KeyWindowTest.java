@@ -14,7 +14,6 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.DiskStore;
@@ -47,7 +46,7 @@ class KeyWindowTest {
             log.writeBytes(RequestEncoder.encode(command, "k" + i, "v".repeat(150)));
         }
         log.writeBytes(ByteText.bytes("*invalid\r\n"));
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE);
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor);
                 WalCommands reader = CommandLookaheadTest.reader(log.toByteArray(), 10_000)) {
             DiskStore store = engine.keyspace().diskStore();
             KeyWindow window = new KeyWindow(engine.context(), executor, reader, null);
@@ -69,7 +68,7 @@ class KeyWindowTest {
         int count = 2 * KeyWindow.MIN_KEYS;
         createKeys(directory);
         SimpleCommands executor = new SimpleCommands();
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), executor)) {
             long start = engine.offset();
             engine.follow();
             ReplicaWalWriter writer = engine.intake(() -> true);
@@ -89,8 +88,7 @@ class KeyWindowTest {
     }
 
     private static void createKeys(Path directory) throws IOException {
-        try (Engine engine =
-                Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), new SimpleCommands())) {
             RowBatch rows = engine.keyspace().store().newBatch();
             for (int i = 0; i < KEYS; i++) {
                 rows.putMeta(

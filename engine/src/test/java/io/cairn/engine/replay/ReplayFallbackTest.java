@@ -13,7 +13,6 @@ import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.RowToucher;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.testing.ReplayFallbacks;
@@ -93,7 +92,7 @@ class ReplayFallbackTest {
 
     @BeforeEach
     void open() throws IOException {
-        engine = Engine.open(EngineOptions.defaults(directory), new Executor(), SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory), new Executor());
         engine.follow();
     }
 
@@ -162,7 +161,7 @@ class ReplayFallbackTest {
         engine.close();
         fault = Fault.SHARED_BATCH;
         // The in-memory engine replays the whole WAL of a replica before it starts.
-        engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), new Executor(), SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), new Executor());
         assertOneFallback("recovery", 4);
     }
 

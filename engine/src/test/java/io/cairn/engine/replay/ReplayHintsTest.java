@@ -15,7 +15,6 @@ import io.cairn.engine.keyspace.hint.HintBlock;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.state.SystemRows;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -57,7 +56,7 @@ class ReplayHintsTest {
                 TestClock.following(() -> 1),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        return Engine.open(isInCluster ? options.inSlots() : options, commands, SnapshotSource.NONE);
+        return Engine.open(isInCluster ? options.inSlots() : options, commands);
     }
 
     private static HintLog hints(Engine engine) {

@@ -12,7 +12,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.AppliedBound;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.testing.LiveDirectory;
@@ -70,7 +69,7 @@ class ReplicaRecoveryTest {
                 usual.clock(),
                 usual.newId(),
                 usual.limits());
-        return Engine.open(options, commands, SnapshotSource.NONE, steps);
+        return Engine.open(options, commands, steps);
     }
 
     private static void receive(Engine engine) throws IOException {

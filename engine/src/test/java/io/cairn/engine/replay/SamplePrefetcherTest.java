@@ -9,7 +9,6 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.peer.Await;
@@ -54,7 +53,7 @@ class SamplePrefetcherTest {
 
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
-        engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory), commands);
     }
 
     @AfterEach

@@ -15,7 +15,6 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
@@ -175,7 +174,7 @@ class ReplicaFeedTest {
                 TestClock.stopped(NOW),
                 usual.newId(),
                 usual.limits());
-        try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, commands)) {
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 10; i++) {
                 commands.run(batch, NOW, 0, "SET", "key" + i, "v".repeat(1000));
@@ -193,7 +192,7 @@ class ReplicaFeedTest {
         if (!running) {
             change.of(damaged);
         }
-        try (Engine engine = Engine.open(options, commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, commands)) {
             if (running) {
                 change.of(damaged);
             }
@@ -233,7 +232,7 @@ class ReplicaFeedTest {
     }
 
     private Engine engineWithStreams(Clock clock) throws IOException {
-        Engine engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands, SnapshotSource.NONE);
+        Engine engine = Engine.open(EngineOptions.defaults(directory).withClock(clock), commands);
         engine.load(sink -> {
             for (String name : List.of("stream-c", "stream-a", "stream-b")) {
                 sink.begin(0, Latin1.bytes(name), -1, ValueType.STREAM, 0);
@@ -291,10 +290,8 @@ class ReplicaFeedTest {
     void abortsAFullResyncThatRetainsTooMuchWal() throws IOException {
         AtomicLong now = new AtomicLong(NOW);
         AtomicLong most = new AtomicLong(10_000);
-        try (Engine engine = Engine.open(
-                EngineOptions.defaults(directory).withClock(TestClock.following(now::get)),
-                commands,
-                SnapshotSource.NONE)) {
+        try (Engine engine =
+                Engine.open(EngineOptions.defaults(directory).withClock(TestClock.following(now::get)), commands)) {
             ReplicaFeeds feeds = new ReplicaFeeds(
                     engine,
                     () -> new ReplicationSettings(
@@ -354,8 +351,8 @@ class ReplicaFeedTest {
     /** A client that takes a backup wants no log behind it. */
     @Test
     void rdbOnlyTransferDoesNotPinTheWal() throws IOException {
-        try (Engine engine = Engine.open(
-                EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
+        try (Engine engine =
+                Engine.open(EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands)) {
             PsyncAdmission psync =
                     new PsyncAdmission(new ReplicaFeeds(engine, () -> SETTINGS, task -> new Thread(task).start()));
             Peer peer = new Peer();
@@ -372,8 +369,8 @@ class ReplicaFeedTest {
     /** The last byte is not there yet; the replica would take everything anew for it. */
     @Test
     void replicaBehindItsSubReplicaRepliesNomasterlink() throws IOException {
-        try (Engine engine = Engine.open(
-                EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands, SnapshotSource.NONE)) {
+        try (Engine engine =
+                Engine.open(EngineOptions.defaults(directory).withClock(TestClock.stopped(NOW)), commands)) {
             PsyncAdmission psync = new PsyncAdmission(new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run));
             write(engine, 1);
             engine.follow();
@@ -387,8 +384,7 @@ class ReplicaFeedTest {
     /** Its connection takes more before its thread comes to what the promotion has asked for. */
     @Test
     void sendsNothingOfAHistoryThatTheReplicaDoesNotFollow() throws IOException {
-        try (Engine engine =
-                Engine.open(EngineOptions.defaults(directory).inMemory(true), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), commands)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
@@ -416,7 +412,7 @@ class ReplicaFeedTest {
 
     @Test
     void streamIsSentBeforeRepliesOnTheFeedsThreadAndWithinTheSyncPolicy() throws IOException {
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer peer = new Peer();
@@ -449,7 +445,7 @@ class ReplicaFeedTest {
     /** Two loops that have each sent their own feed would otherwise wait for each other until the timeout. */
     @Test
     void loopDoesNotWaitForAWriteThatWasCommittedWhileItWasSending() throws IOException {
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             Peer own = new Peer();
@@ -480,7 +476,7 @@ class ReplicaFeedTest {
 
     @Test
     void heartbeatIsAnsweredBetweenTwoRecordsLongBeforeTheEndOfABacklog() throws IOException {
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands)) {
             Set<Long> boundaries = new HashSet<>();
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             for (int i = 0; i < 10; i++) {
@@ -520,7 +516,7 @@ class ReplicaFeedTest {
                 beforeRows.get().run();
             }
         };
-        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, SnapshotSource.NONE, steps)) {
+        try (Engine engine = Engine.open(EngineOptions.defaults(directory), commands, steps)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             Report report = new Report("a".repeat(40), null, Epoch.NONE, null, 0, false, Eligibility.ELIGIBLE);
@@ -557,10 +553,7 @@ class ReplicaFeedTest {
             }
         };
         try (Engine engine = Engine.open(
-                EngineOptions.defaults(directory).withClock(TestClock.following(now::get)),
-                commands,
-                SnapshotSource.NONE,
-                disk)) {
+                EngineOptions.defaults(directory).withClock(TestClock.following(now::get)), commands, disk)) {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             write(engine, 1);

@@ -14,7 +14,6 @@ import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.wal.Pin;
 import io.cairn.wal.Wal;
@@ -61,7 +60,7 @@ class SharedCheckpointsTest {
     private SharedCheckpoints checkpoints;
 
     private Checkpoint interrupt(EngineOptions options) throws IOException {
-        engine = Engine.open(options.withClock(TestClock.following(clock::get)), commands, SnapshotSource.NONE);
+        engine = Engine.open(options.withClock(TestClock.following(clock::get)), commands);
         checkpoints = new SharedCheckpoints(engine, () -> SETTINGS, Runnable::run);
         SharedCheckpoints.Lease lease = checkpoints.acquire("replica", TOKEN);
         lease.suspend();

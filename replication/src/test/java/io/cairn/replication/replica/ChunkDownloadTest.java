@@ -17,7 +17,6 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -103,8 +102,7 @@ class ChunkDownloadTest {
     @BeforeAll
     static void encode(@TempDir Path source) throws IOException {
         Random random = new Random(1);
-        try (Engine primary =
-                Engine.open(EngineOptions.defaults(source).inMemory(true), new SimpleCommands(), SnapshotSource.NONE)) {
+        try (Engine primary = Engine.open(EngineOptions.defaults(source).inMemory(true), new SimpleCommands())) {
             primary.load(sink -> {
                 for (int key = 0; key < KEYS; key++) {
                     sink.begin(key % 2, Latin1.bytes("key" + key), 4_000_000_000_000L + key, ValueType.HASH, 20);
@@ -167,7 +165,7 @@ class ChunkDownloadTest {
                 TestClock.following(clock::get),
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        engine = Engine.open(options, commands, SnapshotSource.NONE);
+        engine = Engine.open(options, commands);
     }
 
     private void follow() {

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.replication.peer.SideMessage;
 import io.cairn.testing.Seeded;
@@ -32,8 +31,7 @@ class LoggedStreamTest {
 
     @BeforeEach
     void open() throws IOException {
-        engine = Engine.open(
-                EngineOptions.defaults(directory).inMemory(true), new SimpleCommands(), SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), new SimpleCommands());
         engine.follow();
     }
 

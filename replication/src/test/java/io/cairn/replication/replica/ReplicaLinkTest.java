@@ -12,7 +12,6 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.peer.PeerChannel;
@@ -77,10 +76,7 @@ class ReplicaLinkTest {
 
     @BeforeEach
     void open() throws IOException {
-        engine = Engine.open(
-                EngineOptions.defaults(directory).withClock(TestClock.following(clock::get)),
-                commands,
-                SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory).withClock(TestClock.following(clock::get)), commands);
         Supplier<ReplicationSettings> settings = () -> new ReplicationSettings(
                 1,
                 null,

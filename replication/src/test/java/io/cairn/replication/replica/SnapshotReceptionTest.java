@@ -11,7 +11,6 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Staging;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbOutput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
@@ -40,7 +39,7 @@ class SnapshotReceptionTest {
 
     @BeforeEach
     void open() throws IOException {
-        engine = Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory), new SimpleCommands());
     }
 
     @AfterEach

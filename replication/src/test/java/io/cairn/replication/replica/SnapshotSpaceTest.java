@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -25,7 +24,7 @@ class SnapshotSpaceTest {
     @Test
     void removesReplacedDataOnlyIfItsSizeWouldMakeEnoughSpace() throws IOException {
         EngineOptions options = EngineOptions.defaults(directory).inMemory(true);
-        try (Engine engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, new SimpleCommands())) {
             Path saved = Files.createDirectory(directory.resolve("cut-off")).resolve("1-2-" + "a".repeat(40) + ".resp");
             try (RandomAccessFile file = new RandomAccessFile(saved.toFile(), "rw")) {
                 file.setLength(TERABYTE);

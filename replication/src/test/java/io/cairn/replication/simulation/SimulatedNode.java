@@ -10,7 +10,6 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.platform.threads.Threads;
@@ -123,7 +122,7 @@ final class SimulatedNode {
                 new SimulatedClock(),
                 this::newId,
                 Limits.DEFAULT);
-        engine = Engine.open(options, commands, SnapshotSource.NONE);
+        engine = Engine.open(options, commands);
 
         if (followedPort == 0) {
             engine.beginHistory();

@@ -3,6 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.state.StepObserver;
+import io.cairn.engine.recovery.MissingImage;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.cluster.client.Succession;
@@ -61,6 +62,7 @@ final class StorageWiring {
         EngineOptions options = settings.options().withClock(clock);
         new RestoreMark(options.directory()).applyTo(configuration);
         options.rocks().pool().count(MemoryBudgetInfo::networkBytes); // for as long as the pool exists
+        MissingImage.rebuild(options, dump);
         engine = Engine.take(options, executor, steps);
         engine.context().admission().beginWiring();
         engine.context()
@@ -81,7 +83,7 @@ final class StorageWiring {
 
     /** Recovers the data, or imports it at the first start, and puts the engine into its configured role. */
     void recover(Loading loading) throws IOException {
-        engine.recover(dump);
+        engine.recover();
         settings.followLog(engine);
         dump.deleteUnfinished();
         CommandExecutor fileExecutor = FileCommands.executor(

@@ -16,7 +16,6 @@ import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.maintenance.Eviction;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbDialect;
@@ -52,8 +51,7 @@ class ChunkTest {
 
     private Engine engineWith(InitialData data, boolean memory) throws IOException {
         EngineOptions options = EngineOptions.defaults(directory);
-        Engine engine =
-                Engine.open(memory ? options.inMemory(true) : options, new SimpleCommands(), SnapshotSource.NONE);
+        Engine engine = Engine.open(memory ? options.inMemory(true) : options, new SimpleCommands());
         engine.load(data);
         return engine;
     }

@@ -16,7 +16,6 @@ import io.cairn.engine.directory.StoreFiles;
 import io.cairn.engine.directory.StoreProfile;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Limits;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.testing.Latin1;
@@ -41,7 +40,7 @@ class FileChunksTest {
     private Path directory;
 
     private Engine engine(String name) throws IOException {
-        return Engine.open(EngineOptions.defaults(directory.resolve(name)), new SimpleCommands(), SnapshotSource.NONE);
+        return Engine.open(EngineOptions.defaults(directory.resolve(name)), new SimpleCommands());
     }
 
     private Engine primary() throws IOException {

@@ -15,7 +15,6 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.heap.HeapLimit;
@@ -52,7 +51,7 @@ class VersionOrderTest {
 
     /** Loads strings and streams into three databases, in random order. */
     private Engine engineWith(int keys, int nameBytes) throws IOException {
-        Engine engine = Engine.open(EngineOptions.defaults(directory), new SimpleCommands(), SnapshotSource.NONE);
+        Engine engine = Engine.open(EngineOptions.defaults(directory), new SimpleCommands());
         Random random = new Random(1);
         engine.load(sink -> {
             for (int i = 0; i < keys; i++) {

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.Manifest;
@@ -66,9 +65,7 @@ final class ArchiverIT {
         Configuration configuration = new Configuration();
         ConfigFile.load(configuration, "--dir", data.toString(), "--engine", "memory");
         try (Engine engine = Engine.open(
-                new EngineSettings(configuration).options(),
-                FileCommands.ofLog(configuration.renamedCommands()),
-                SnapshotSource.NONE)) {
+                new EngineSettings(configuration).options(), FileCommands.ofLog(configuration.renamedCommands()))) {
             Path scratch = Files.createDirectory(data.resolve("archive"));
             AtomicLong stallMillis = new AtomicLong(3_600_000);
             Destination destination = new CommandDestination(

@@ -10,7 +10,6 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.CommandApplier;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.memory.MemoryRowStore;
@@ -87,7 +86,7 @@ public record CrashedState(Map<String, String> values, WalIdentity identity, lon
                 Clock.SYSTEM,
                 EngineOptions::randomId,
                 Limits.DEFAULT);
-        return Engine.open(options, executor(), SnapshotSource.NONE);
+        return Engine.open(options, executor());
     }
 
     /** Recovers and checks the directory, which must be a copy or no longer needed. */

@@ -108,7 +108,7 @@ final class FirstStartTest {
         DumpFile dump = new DumpFile(configuration, Clock.SYSTEM);
         EngineOptions options =
                 TestOptions.small(data, List.of(directives).contains("memory"), WalOptions.defaults(), Clock.SYSTEM);
-        try (Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), dump)) {
+        try (Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()))) {
             new FirstStart(
                             configuration,
                             dump,

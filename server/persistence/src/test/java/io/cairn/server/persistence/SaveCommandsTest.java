@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.Engine;
 import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -23,7 +22,7 @@ class SaveCommandsTest {
         Configuration configuration = new Configuration();
         configuration.note(Directives.DIR, directory.toString());
         EngineOptions options = EngineOptions.defaults(directory.resolve("data"));
-        try (Engine engine = Engine.open(options, new SimpleCommands(), SnapshotSource.NONE)) {
+        try (Engine engine = Engine.open(options, new SimpleCommands())) {
             SaveCommands saves = new SaveCommands(engine, new DumpFile(configuration, Clock.SYSTEM), work -> {
                 throw new OutOfMemoryError("unable to create native thread");
             });

@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.DryRun;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
+import io.cairn.engine.recovery.MissingImage;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.IndexDefinitions;
@@ -76,7 +77,8 @@ public final class RestoredData implements Closeable {
         if (Files.notExists(current) || Files.isRegularFile(options.directory())) {
             throw new IOException(options.directory() + " is not a data directory");
         }
-        Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()), SnapshotSource.NONE);
+        MissingImage.rebuild(options, SnapshotSource.NONE);
+        Engine engine = Engine.open(options, FileCommands.ofLog(configuration.renamedCommands()));
         while (engine.applier().runOnce(engine.applier().lagBytes())) {
             // Recovery leaves the backlog of a replica to the applier.
         }

@@ -10,7 +10,6 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.BitSet;
@@ -27,7 +26,7 @@ class KeyspaceSlotsTest {
     private Path directory;
 
     private Engine open() throws IOException {
-        return Engine.open(EngineOptions.defaults(directory).inMemory(true).inSlots(), COMMANDS, SnapshotSource.NONE);
+        return Engine.open(EngineOptions.defaults(directory).inMemory(true).inSlots(), COMMANDS);
     }
 
     private static void set(CommittableBatch batch, String key) {

@@ -12,7 +12,6 @@ import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.server.command.json.JsonCommands;
@@ -45,7 +44,7 @@ abstract class SearchNode {
     @BeforeEach
     void open(@TempDir Path directory) throws IOException {
         CommandExecutor executor = new NoReplay();
-        engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), executor, SnapshotSource.NONE);
+        engine = Engine.open(EngineOptions.defaults(directory).inMemory(true), executor);
         indexes = new Indexes(engine, executor, directory.resolve("search"));
         queries = new Queries(indexes, engine.context(), () -> Await.PATIENCE_MILLIS, () -> 1);
         indexes.start(queries::expireCursors);
