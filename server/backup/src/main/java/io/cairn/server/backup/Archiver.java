@@ -469,7 +469,9 @@ final class Archiver {
             return false;
         }
         hold(wal);
-        boolean hasData = wal.end() != 0 || engine.context().primary();
+        // The snapshot of a Redis that has had no replica yet is at offset 0.
+        boolean hasData =
+                wal.end() != 0 || engine.context().primary() || keyspace.state().allKeys() > 0;
         if (isClaim) {
             if (!hasData) {
                 throw new IOException(NO_DATA);

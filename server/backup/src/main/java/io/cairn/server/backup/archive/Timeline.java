@@ -172,9 +172,10 @@ public record Timeline(
                 && bases.get(0).origin().followsRedis();
     }
 
+    /** Offset 0 stands for no data, except in the stream of Redis. */
     boolean beganEmpty() {
         return (!bases.isEmpty() && bases.get(0).keys() == 0)
-                || (!parts.isEmpty() && parts.get(0).from() == 0);
+                || (!parts.isEmpty() && parts.get(0).from() == 0 && !beganWithRedis());
     }
 
     /**

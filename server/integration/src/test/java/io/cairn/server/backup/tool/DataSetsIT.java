@@ -12,6 +12,7 @@ import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.DataSet;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.peer.S3Server;
 import io.cairn.testing.server.RunningServer;
@@ -123,5 +124,48 @@ final class DataSetsIT {
             awaitArchived(client);
         }
         assertEquals("real", restoredKeys(archive()));
+    }
+
+    /** A Redis takes a new replication ID when it restarts from its AOF. */
+    @Test
+    void aFollowerArchivesARedisThatRestartsWithItsDataAndRefusesAnEmptyOne() throws IOException {
+        Path data = Files.createDirectory(directory.resolve("redis"));
+        RedisProcess first = RedisProcess.start(data, "--appendonly", "yes");
+        String port = Integer.toString(first.port());
+        try (first;
+                RunningServer follower = start(
+                        "follower",
+                        "--replicaof",
+                        "127.0.0.1 " + port,
+                        "--backup-follower",
+                        "yes",
+                        "--archive-dir",
+                        archive().toString());
+                RespClient client = new RespClient(follower.port())) {
+            try (RespClient writer = first.client()) {
+                writer.succeed("SET", "early", "1");
+                awaitKey(client, "early");
+                awaitArchived(client);
+            }
+            first.close();
+            try (RedisProcess again = RedisProcess.start(data, "--appendonly", "yes");
+                    RespClient writer = again.client()) {
+                writer.succeed("SET", "late", "1");
+                writer.succeed("CONFIG", "SET", "port", port);
+                awaitKey(client, "late");
+                awaitArchived(client);
+            }
+            Catalog catalog = Catalog.read(Archive.open(archive().toString()));
+            assertEquals(2, catalog.timelines().size());
+            assertTrue(catalog.bases().stream().allMatch(base -> base.origin().followsRedis()));
+            try (RedisProcess empty = RedisProcess.start(Files.createDirectory(directory.resolve("empty")));
+                    RespClient writer = empty.client()) {
+                writer.succeed("CONFIG", "SET", "port", port);
+                Await.await(
+                        "a refusal", () -> client.text("INFO", "replication").contains("empty snapshot"));
+                awaitArchived(client);
+            }
+        }
+        assertEquals("early late", restoredKeys(archive()));
     }
 }
