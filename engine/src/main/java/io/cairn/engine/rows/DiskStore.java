@@ -176,9 +176,9 @@ public interface DiskStore extends RowStore {
     /** The total size of the {@link #files}. */
     long fileBytes();
 
-    /** Draws about this many rows from the {@link #files}. Returns null if that takes longer than the given time. */
+    /** Draws about this many rows from the {@link #files}. Returns null as soon as {@code isOver}. */
     @Nullable
-    FileSample sampleFiles(int draws, long maxNanos);
+    FileSample sampleFiles(int draws, FileSample.Headers headers, BooleanSupplier isOver);
 
     /** An estimate, which errs on the high side, of the disk space that a bulk load of all rows needs at its peak. */
     long copyBytes();

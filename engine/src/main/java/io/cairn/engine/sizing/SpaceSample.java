@@ -12,6 +12,9 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.sizing.VersionOwners.Owner;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -19,6 +22,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,16 +32,16 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to one thread.</i>
  */
 public final class SpaceSample {
-    private static final int MAX_DRAWS = 8192;
+    /** The most heap that a draw takes, with the two copies of a name. */
+    private static final int DRAW_BYTES = 1536;
+
+    private static final long MAX_DRAWS = HeapLimit.SPACE_SAMPLE.bytes() / DRAW_BYTES;
 
     /** A first sample of this size shows how large a second one can be. */
     private static final int PILOT_DRAWS = 256;
 
     /** A collection with a larger share of the element rows is not typical of those that a scan has missed. */
     private static final double MAX_TYPICAL_SHARE = 0.005;
-
-    /** Limits the heap of a sample. A prefix is far shorter. */
-    private static final int MAX_NAME_BYTES = 512;
 
     /**
      * A sampled key.
@@ -53,42 +57,86 @@ public final class SpaceSample {
 
     private final DiskStore store;
     private final AppliedState state;
+    private final BooleanSupplier isCancelled;
     private final List<Share> shares = new ArrayList<>();
     private double garbageBytes;
     private double unexplainedBytes;
 
-    private SpaceSample(DiskStore store, AppliedState state, FileSample files) {
+    private SpaceSample(DiskStore store, AppliedState state, BooleanSupplier isCancelled) {
         this.store = store;
         this.state = state;
-        this.garbageBytes = files.garbageBytes();
-        this.unexplainedBytes = files.skippedBytes();
+        this.isCancelled = isCancelled;
     }
 
-    /** Takes the best sample that fits into the given time, or returns null if not even a small one does. */
-    public static @Nullable SpaceSample take(DiskStore store, AppliedState state, long maxNanos) {
+    /**
+     * Takes the best sample that fits into the given time.
+     *
+     * @return null if not even a small one does, or as soon as {@code isCancelled}
+     */
+    public static @Nullable SpaceSample take(
+            DiskStore store, AppliedState state, long maxNanos, BooleanSupplier isCancelled) {
+        try (HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.SPACE_SAMPLE)) {
+            SpaceSample sample = new SpaceSample(store, state, isCancelled);
+            return sample.draw(maxNanos, heap) ? sample : null;
+        }
+    }
+
+    private boolean draw(long maxNanos, HeapAccount heap) {
         long begunNanos = Stopwatch.nanos();
-        FileSample files = store.sampleFiles(PILOT_DRAWS, maxNanos * 3 / 4);
+        BooleanSupplier isOver = isOverAfter(maxNanos);
+        FileSample files = store.sampleFiles(PILOT_DRAWS, this::header, isOverAfter(maxNanos * 3 / 4));
         if (files == null) {
-            return null;
+            return false;
         }
         // The first draws are the slowest. Half of the time is left for the keys of the collections.
         long pilotNanos = Math.max(1, Stopwatch.nanos() - begunNanos);
         long leftNanos = maxNanos / 2 - pilotNanos;
         long draws = Math.min(MAX_DRAWS, PILOT_DRAWS * leftNanos / pilotNanos);
-        FileSample larger = draws > PILOT_DRAWS ? store.sampleFiles((int) draws, leftNanos * 3 / 2) : null;
-        files = larger == null ? files : larger;
-        SpaceSample sample = new SpaceSample(store, state, files);
-        sample.addRows(files.rows(), begunNanos + maxNanos);
-        return sample;
+        if (draws > PILOT_DRAWS) {
+            heap.resize(draws * DRAW_BYTES);
+            FileSample larger = store.sampleFiles((int) draws, this::header, isOverAfter(leftNanos * 3 / 2));
+            files = larger == null ? files : larger;
+        }
+        garbageBytes = files.garbageBytes();
+        unexplainedBytes = files.skippedBytes();
+        addRows(files.rows(), isOver);
+        return !isCancelled.getAsBoolean();
     }
 
-    private void addRows(List<FileSample.Row> rows, long deadlineNanos) {
+    private BooleanSupplier isOverAfter(long nanos) {
+        long deadlineNanos = Stopwatch.nanos() + nanos;
+        return () -> Stopwatch.nanos() - deadlineNanos >= 0 || isCancelled.getAsBoolean();
+    }
+
+    /** See {@link FileSample.Headers}. An entry of the expiry index needs a lookup for the type of its key. */
+    private byte @Nullable [] header(Family family, byte[] key, byte[] value) {
+        if (!hasName(family)) {
+            return value;
+        }
+        byte[] metaKey = metaKey(family, key);
+        int namespace = MetaKey.namespace(metaKey) & ~SystemRows.OF_FIELDS;
+        byte[] name = MetaKey.name(metaKey);
+        if (state.database(namespace, name) < 0) {
+            return null;
+        }
+        return family == Family.EXPIRES
+                ? store.head(KeyHash.of(namespace, name), namespace, name, ReadMode.DISK_ONCE)
+                : value;
+    }
+
+    private static boolean hasName(Family family) {
+        return family.hasNamespace() || family == Family.EXPIRES;
+    }
+
+    private static byte[] metaKey(Family family, byte[] key) {
+        return family == Family.EXPIRES ? Arrays.copyOfRange(key, Long.BYTES, key.length) : key;
+    }
+
+    private void addRows(List<FileSample.Row> rows, BooleanSupplier isOver) {
         Map<Long, Drawn> versions = new HashMap<>();
         for (FileSample.Row row : rows) {
-            if (row.family().hasNamespace()) {
-                add(MetaKey.namespace(row.key()), MetaKey.name(row.key()), row.header(), row);
-            } else if (row.family() == Family.EXPIRES) {
-                addExpiry(row, deadlineNanos);
+            if (hasName(row.family())) {
+                add(row);
             } else {
                 versions.merge(
                         ByteBuffer.wrap(row.key()).getLong(),
@@ -97,30 +145,15 @@ public final class SpaceSample {
             }
         }
         VersionOwners owners = new VersionOwners(store, state, versions.keySet());
-        owners.search(rows.stream().filter(row -> row.family() == Family.META).toList(), deadlineNanos);
+        owners.search(rows.stream().filter(row -> row.family() == Family.META).toList(), isOver);
         addCollections(versions, owners);
     }
 
-    private void addExpiry(FileSample.Row row, long deadlineNanos) {
-        if (Stopwatch.nanos() - deadlineNanos >= 0) { // the type of the key needs a lookup
-            unexplainedBytes += row.bytes();
-            return;
-        }
-        byte[] metaKey = Arrays.copyOfRange(row.key(), Long.BYTES, row.key().length);
-        int namespace = MetaKey.namespace(metaKey) & ~SystemRows.OF_FIELDS;
-        byte[] name = MetaKey.name(metaKey);
-        add(namespace, name, store.head(KeyHash.of(namespace, name), namespace, name, ReadMode.DISK_ONCE), row);
-    }
-
-    private void add(int namespace, byte[] name, byte @Nullable [] header, FileSample.Row row) {
-        if (header == null || state.database(namespace, name) < 0) {
-            garbageBytes += row.bytes();
-        } else {
-            // A long value is far more likely to be drawn than its head, and therefore gives the better count.
-            boolean isCounted = row.family().hasNamespace() && (header[1] & SplitRow.HEAD) == 0;
-            double keys = isCounted ? row.count() : 0;
-            shares.add(new Share(shortened(name), MetaRow.type(header), row.draws(), row.bytes(), keys));
-        }
+    private void add(FileSample.Row row) {
+        byte[] name = FileSample.shortened(MetaKey.name(metaKey(row.family(), row.key())));
+        // A long value is far more likely to be drawn than its head, and therefore gives the better count.
+        boolean isCounted = row.family().hasNamespace() && (row.header()[1] & SplitRow.HEAD) == 0;
+        shares.add(new Share(name, MetaRow.type(row.header()), row.draws(), row.bytes(), isCounted ? row.count() : 0));
     }
 
     /** After an unfinished scan, the typical collections that were found also represent those that were not. */
@@ -144,7 +177,7 @@ public final class SpaceSample {
             if (owner != null) {
                 boolean isTypical = owner.isInLikelyRange() && drawn.bytes <= maxTypicalBytes;
                 double bytes = drawn.bytes * (isTypical ? factor : 1);
-                shares.add(new Share(shortened(owner.key()), owner.type(), drawn.draws, bytes, 0));
+                shares.add(new Share(owner.key(), owner.type(), drawn.draws, bytes, 0));
             }
         });
         if (owners.isComplete()) {
@@ -152,10 +185,6 @@ public final class SpaceSample {
         } else {
             unexplainedBytes += missed - represented;
         }
-    }
-
-    private static byte[] shortened(byte[] name) {
-        return name.length > MAX_NAME_BYTES ? Arrays.copyOf(name, MAX_NAME_BYTES) : name;
     }
 
     /** The sampled keys. One can occur several times, for several of its rows. */

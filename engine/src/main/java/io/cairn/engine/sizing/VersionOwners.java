@@ -10,7 +10,6 @@ import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
-import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -18,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +32,9 @@ final class VersionOwners {
     /** The multiples of this number have the most evenly spread fractional parts. */
     private static final double GOLDEN_RATIO = 1.618033988749895;
 
-    private static final int ROWS_PER_CLOCK_READ = 1024;
+    private static final int ROWS_PER_CHECK = 16;
 
-    /** A key that has a version. */
+    /** A key that has a version, with its {@linkplain FileSample#shortened shortened} name. */
     record Owner(byte[] key, ValueType type, boolean isInLikelyRange) {}
 
     private record Range(byte[] from, byte @Nullable [] to, boolean isLikely, double order) {}
@@ -52,12 +52,12 @@ final class VersionOwners {
         this.wanted = wanted;
     }
 
-    /** Scans until all versions are found, or until a time of {@link Stopwatch}. */
-    void search(List<FileSample.Row> metaRows, long deadlineNanos) {
+    /** Scans until all versions are found, or until {@code isOver}. */
+    void search(List<FileSample.Row> metaRows, BooleanSupplier isOver) {
         List<Range> ranges = ranges(metaRows);
         long likely = ranges.stream().filter(Range::isLikely).count();
         for (int i = 0; i < ranges.size() && found.size() < wanted.size(); i++) {
-            if (!scan(ranges.get(i), deadlineNanos)) {
+            if (!scan(ranges.get(i), isOver)) {
                 isComplete = false;
                 likelyShare = i < likely ? (i + 0.5) / likely : 1;
                 return;
@@ -89,18 +89,20 @@ final class VersionOwners {
         return row != null && SplitRow.isInRows(row.header());
     }
 
-    private boolean scan(Range range, long deadlineNanos) {
+    private boolean scan(Range range, BooleanSupplier isOver) {
         try (RowCursor rows = store.cursor(Family.META, range.from, range.to, ReadMode.DISK_ONCE)) {
             rows.seekToFirst();
             for (long seen = 0; rows.valid(); rows.next()) {
-                if (seen++ % ROWS_PER_CLOCK_READ == 0 && Stopwatch.nanos() - deadlineNanos >= 0) {
+                if (seen++ % ROWS_PER_CHECK == 0 && isOver.getAsBoolean()) {
                     return false;
                 }
                 byte[] row = rows.head();
                 if (SplitRow.isInRows(row) && wanted.contains(MetaRow.version(row))) {
                     byte[] name = MetaKey.name(rows.key());
                     if (state.database(MetaKey.namespace(rows.key()), name) >= 0) {
-                        found.put(MetaRow.version(row), new Owner(name, MetaRow.type(row), range.isLikely));
+                        found.put(
+                                MetaRow.version(row),
+                                new Owner(FileSample.shortened(name), MetaRow.type(row), range.isLikely));
                     }
                 }
             }

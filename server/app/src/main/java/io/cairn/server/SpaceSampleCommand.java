@@ -17,6 +17,8 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
+import io.netty.channel.Channel;
+import io.netty.channel.socket.DuplexChannel;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -24,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,6 +41,7 @@ final class SpaceSampleCommand {
 
     private static final long DEFAULT_SECONDS = 6;
     private static final long MAX_SECONDS = 600;
+    private static final long POLL_MILLIS = 50;
 
     /** The sample covers only files, so the memtables are flushed if they are larger than this share of them. */
     private static final double MAX_UNFLUSHED_SHARE = 0.02;
@@ -75,7 +79,7 @@ final class SpaceSampleCommand {
             throw new CommandException("ERR another SPACESAMPLE is in progress");
         }
         try {
-            return sample(keyspace, store, seconds);
+            return sample(keyspace, store, seconds, () -> hasLeft(Session.of(call)));
         } catch (IOException e) {
             throw new CommandException("ERR cannot measure the data directory: " + e);
         } finally {
@@ -108,15 +112,29 @@ final class SpaceSampleCommand {
         }
     }
 
-    private Reply sample(Keyspace keyspace, DiskStore store, long seconds) throws IOException {
+    /** As for a blocking command, the end of the input counts too. A shutdown closes all connections. */
+    private static boolean hasLeft(Session session) {
+        Channel channel = session.wire().channel();
+        return !channel.isActive() || (channel instanceof DuplexChannel duplex && duplex.isInputShutdown());
+    }
+
+    private Reply sample(Keyspace keyspace, DiskStore store, long seconds, BooleanSupplier hasClientLeft)
+            throws IOException {
+        // The store cannot be closed while it is being sampled.
+        BooleanSupplier isCancelled = () -> hasClientLeft.getAsBoolean() || engine.keyspace() != keyspace;
         long begunNanos = Stopwatch.nanos();
         long maxNanos = TimeUnit.SECONDS.toNanos(seconds);
         if (store.memoryStats().getOrDefault("memtable_bytes", 0L) > MAX_UNFLUSHED_SHARE * store.fileBytes()
                 && engine.context().writeError() == null) {
-            flush(store, TimeUnit.NANOSECONDS.toMillis(maxNanos / 3));
+            flush(store, begunNanos + maxNanos / 3, isCancelled);
         }
         long unflushedRows = store.stats().getOrDefault("pending_rows", 0L);
-        SpaceSample sample = SpaceSample.take(store, keyspace.state(), maxNanos - (Stopwatch.nanos() - begunNanos));
+        SpaceSample sample =
+                SpaceSample.take(store, keyspace.state(), maxNanos - (Stopwatch.nanos() - begunNanos), isCancelled);
+        if (isCancelled.getAsBoolean()) {
+            throw new CommandException(
+                    "ERR the sample was cancelled, because the client has disconnected or the data was replaced");
+        }
         if (sample == null) {
             throw new CommandException("ERR the disk is too slow for a sample within " + seconds + " seconds");
         }
@@ -137,7 +155,7 @@ final class SpaceSampleCommand {
     }
 
     /** Flushes may have a low rate limit, so this waits only for a while, and the flush then continues by itself. */
-    private void flush(DiskStore store, long maxMillis) {
+    private void flush(DiskStore store, long deadlineNanos, BooleanSupplier isCancelled) {
         Thread running = flusher;
         if (running == null || !running.isAlive()) {
             running = Threads.startDaemon("space-flush", () -> {
@@ -149,7 +167,9 @@ final class SpaceSampleCommand {
             });
             flusher = running;
         }
-        Threads.join(running, maxMillis);
+        while (running.isAlive() && Stopwatch.nanos() - deadlineNanos < 0 && !isCancelled.getAsBoolean()) {
+            Threads.join(running, POLL_MILLIS);
+        }
     }
 
     private static Reply share(SpaceSample.Share share) {

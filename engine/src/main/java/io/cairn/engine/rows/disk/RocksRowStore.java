@@ -44,7 +44,6 @@ import io.cairn.engine.rows.rocks.SstIngester;
 import io.cairn.engine.rows.rocks.StateCopy;
 import io.cairn.engine.rows.rocks.TableSizes;
 import io.cairn.platform.BootId;
-import io.cairn.platform.time.Stopwatch;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -606,8 +605,8 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public @Nullable FileSample sampleFiles(int draws, long maxNanos) {
-        return new SpaceSampler(database, buffer, directory, Stopwatch.nanos() + maxNanos).sample(draws);
+    public @Nullable FileSample sampleFiles(int draws, FileSample.Headers headers, BooleanSupplier isOver) {
+        return new SpaceSampler(database, buffer, directory, headers, isOver).sample(draws);
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
 import java.util.zip.CRC32C;
 import org.rocksdb.CompressionType;
@@ -126,12 +127,13 @@ final class BlobFile {
     }
 
     /** Reports the key of each record that contains some of the given ascending offsets, and the number of those. */
-    static void keysAt(Path file, long[] offsets, ObjIntConsumer<byte[]> visitor) throws IOException {
+    static void keysAt(Path file, long[] offsets, BooleanSupplier isStopped, ObjIntConsumer<byte[]> visitor)
+            throws IOException {
         long end = Files.size(file) - FOOTER_BYTES;
         try (InputStream in = Files.newInputStream(file)) {
             in.skipNBytes(HEADER_BYTES);
             int next = 0;
-            for (long at = HEADER_BYTES; at < end && next < offsets.length; ) {
+            for (long at = HEADER_BYTES; at < end && next < offsets.length && !isStopped.getAsBoolean(); ) {
                 ByteBuffer header = read(in, RECORD_HEADER_BYTES);
                 require(isIntact(header, 24), "blob header fails its checksum", at);
                 byte[] key = in.readNBytes((int) header.getLong(0));

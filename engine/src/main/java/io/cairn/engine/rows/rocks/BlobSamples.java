@@ -56,7 +56,10 @@ final class BlobSamples {
             long bytes = Files.size(file);
             long[] offsets = StratifiedSample.offsets(bytes, KEYS_PER_FILE, new SplittableRandom(number));
             BlobFile.keysAt(
-                    file, offsets, (key, count) -> blobs.add(new Blob(key, number, count * bytes / KEYS_PER_FILE)));
+                    file,
+                    offsets,
+                    database::isClosed,
+                    (key, count) -> blobs.add(new Blob(key, number, count * bytes / KEYS_PER_FILE)));
         } catch (CorruptStoreException e) {
             database.corruption().report(name, String.valueOf(e.getMessage()));
         } catch (IOException e) {

@@ -6,7 +6,6 @@ import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import io.cairn.engine.rows.rocks.SstRows.Row;
-import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDBException;
 
@@ -40,34 +40,43 @@ public final class SpaceSampler {
     private final RocksDatabase database;
     private final WriteBuffer buffer;
     private final Path directory;
-    private final long deadlineNanos;
+    private final FileSample.Headers headers;
+    private final BooleanSupplier isOver;
     private final SplittableRandom random = new SplittableRandom(0);
     private final List<FileSample.Row> live = new ArrayList<>();
     private double garbageBytes;
     private double skippedBytes;
 
-    /** Creates a sampler that gives up at a time of {@link Stopwatch}. */
-    public SpaceSampler(RocksDatabase database, WriteBuffer buffer, Path directory, long deadlineNanos) {
+    /** Creates a sampler that stops as soon as {@code isOver}, or the store is being closed. */
+    public SpaceSampler(
+            RocksDatabase database,
+            WriteBuffer buffer,
+            Path directory,
+            FileSample.Headers headers,
+            BooleanSupplier isOver) {
         this.database = database;
         this.buffer = buffer;
         this.directory = directory;
-        this.deadlineNanos = deadlineNanos;
+        this.headers = headers;
+        this.isOver = isOver;
     }
 
-    /** Draws about {@code draws} rows. Returns null if the deadline has passed. */
+    /** Draws about {@code draws} rows. Returns null if it was stopped. */
     public @Nullable FileSample sample(int draws) {
         double drawsPerByte = (double) draws / Math.max(1, database.fileBytes());
         for (Family family : Family.values()) {
-            if (family != Family.SYSTEM && !isLate()) {
+            if (family != Family.SYSTEM && !isStopped()) {
                 sampleTables(family, drawsPerByte, family == Family.META ? MIN_META_SHARE * draws : 1);
             }
         }
-        sampleBlobs(drawsPerByte);
-        return isLate() ? null : new FileSample(live, garbageBytes, skippedBytes);
+        if (!isStopped()) {
+            sampleBlobs(drawsPerByte);
+        }
+        return isStopped() ? null : new FileSample(live, garbageBytes, skippedBytes);
     }
 
-    private boolean isLate() {
-        return Stopwatch.nanos() - deadlineNanos >= 0;
+    private boolean isStopped() {
+        return isOver.getAsBoolean() || database.isClosed();
     }
 
     private void sampleTables(Family family, double drawsPerByte, double minDraws) {
@@ -89,7 +98,7 @@ public final class SpaceSampler {
         long[] offsets = StratifiedSample.offsets(totalBytes, (int) Math.ceil(draws), random);
         double weight = (double) totalBytes / offsets.length;
         long end = 0;
-        for (int i = 0; i < sizes.length && !isLate(); i++) {
+        for (int i = 0; i < sizes.length && !isStopped(); i++) {
             int index = i;
             long start = end;
             end += sizes[i];
@@ -134,7 +143,7 @@ public final class SpaceSampler {
         }
         try (SstRows rows = new SstRows(path);
                 SstIndex index = new SstIndex(path, rows.properties())) {
-            for (int at = 0; at < offsets.length && !isLate(); ) {
+            for (int at = 0; at < offsets.length && !isStopped(); ) {
                 SstIndex.Block block = index.blockAt((long) (offsets[at] * dataShare));
                 int from = at++;
                 while (at < offsets.length && (long) (offsets[at] * dataShare) < block.end()) {
@@ -161,7 +170,7 @@ public final class SpaceSampler {
         long[] offsets = StratifiedSample.offsets(allShares, draws, random);
         long end = 0;
         int at = 0;
-        for (int i = 0; i < shares.length; i++) {
+        for (int i = 0; i < shares.length && !isStopped(); i++) {
             Row row = rows.get(i);
             end += shares[i];
             int from = at;
@@ -171,10 +180,12 @@ public final class SpaceSampler {
             if (at > from) {
                 double bytes = (at - from) * weight;
                 Row now = current.of(row.key());
-                if (now == null || !CurrentRows.isSame(row, now)) {
+                byte[] header = now == null || !CurrentRows.isSame(row, now)
+                        ? null
+                        : headers.of(family, row.key(), row.prefix());
+                if (header == null) {
                     garbageBytes += bytes * rowShare;
                 } else {
-                    byte[] header = Arrays.copyOf(row.prefix(), FileSample.HEADER_BYTES);
                     double count = bytes / blockBytes * allShares / shares[i];
                     live.add(new FileSample.Row(family, row.key(), header, at - from, bytes * rowShare, count));
                 }
@@ -192,8 +203,12 @@ public final class SpaceSampler {
         spread(names, sizes, drawsPerByte * Arrays.stream(sizes).sum(), (index, offsets, weight) -> {
             List<Map.Entry<byte[], Integer>> drawn = new ArrayList<>();
             BlobFile.keysAt(
-                    directory.resolve(names.get(index)), offsets, (key, draws) -> drawn.add(Map.entry(key, draws)));
-            for (Map.Entry<byte[], Integer> blob : drawn) {
+                    directory.resolve(names.get(index)),
+                    offsets,
+                    this::isStopped,
+                    (key, draws) -> drawn.add(Map.entry(key, draws)));
+            for (int i = 0; i < drawn.size() && !isStopped(); i++) {
+                Map.Entry<byte[], Integer> blob = drawn.get(i);
                 Row now = current.of(blob.getKey());
                 int draws = blob.getValue();
                 if (now == null || now.valueBytes() != CurrentRows.IN_BLOB) {

@@ -26,7 +26,7 @@ final class SstIndexTest {
     Path directory;
 
     /** Writes a file in which each row is a block. */
-    private Path write(Family family, RocksTuning.Placement placement, int rows) throws RocksDBException {
+    private Path write(Family family, RocksTuning.Placement placement, int rows, int keyBytes) throws RocksDBException {
         Path file = directory.resolve(placement + ".sst");
         try (RocksTuning tuning = new RocksTuning(RocksOptions.small(), RocksTuning.Purpose.LIVE);
                 Options options = tuning.fileOptions(family, placement);
@@ -35,7 +35,9 @@ final class SstIndexTest {
             out.open(file.toString());
             for (int i = 0; i < rows; i++) {
                 out.put(
-                        ByteBuffer.allocate(64).putInt(60, i).array(),
+                        ByteBuffer.allocate(keyBytes)
+                                .putInt(keyBytes - Integer.BYTES, i)
+                                .array(),
                         new byte[tuning.blockBytes(family) + i * 37 % 999]);
             }
             out.finish();
@@ -46,23 +48,33 @@ final class SstIndexTest {
     @ParameterizedTest
     @EnumSource(Family.class)
     void findsEveryBlock(Family family) throws RocksDBException, IOException {
+        assertFindsEveryBlock(family, 500, 64);
+    }
+
+    /** The keys in the index are then as long as those of the rows. */
+    @Test
+    void findsEveryBlockOfKeysWithALongCommonPrefix() throws RocksDBException, IOException {
+        assertFindsEveryBlock(Family.META, 60, 100_000);
+    }
+
+    private void assertFindsEveryBlock(Family family, int count, int keyBytes) throws RocksDBException, IOException {
         for (RocksTuning.Placement placement : List.of(
                 RocksTuning.Placement.ABOVE_OTHER_FILES,
                 new RocksTuning.Placement(false, true, false),
                 RocksTuning.Placement.bottommost(false),
                 RocksTuning.Placement.bottommost(true))) {
-            Path file = write(family, placement, 500);
+            Path file = write(family, placement, count, keyBytes);
             try (SstRows rows = new SstRows(file);
                     SstIndex index = new SstIndex(file, rows.properties())) {
                 long offset = 0;
-                for (int i = 0; i < 500; i++) {
+                for (int i = 0; i < count; i++) {
                     SstIndex.Block block = index.blockAt(offset + i % 10);
                     assertEquals(offset, block.offset());
                     assertEquals(
                             i,
                             ByteBuffer.wrap(Objects.requireNonNull(rows.floor(block.limit(), 0))
                                             .key())
-                                    .getInt(60));
+                                    .getInt(keyBytes - Integer.BYTES));
                     offset = block.end();
                 }
                 assertEquals(rows.properties().getDataSize(), offset);
@@ -72,7 +84,7 @@ final class SstIndexTest {
 
     @Test
     void aCorruptByteCausesAtMostAnIoException() throws RocksDBException, IOException {
-        Path file = write(Family.ROWS, RocksTuning.Placement.bottommost(false), 20);
+        Path file = write(Family.ROWS, RocksTuning.Placement.bottommost(false), 20, 64);
         int failures = 0;
         try (SstRows rows = new SstRows(file);
                 RandomAccessFile out = new RandomAccessFile(file.toFile(), "rw")) {

@@ -7,10 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
+import io.cairn.testing.server.SlowReads;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.Base64;
@@ -18,8 +20,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the estimates of {@code cairn top --space} with the growth of the files by each kind of key. */
 final class SpaceIT {
@@ -170,6 +177,55 @@ final class SpaceIT {
                 store.compact();
                 return other(space(server, "--json").json(), "checkpoints_bytes") > 1_000_000;
             });
+        }
+    }
+
+    @Test
+    void attributesLongNamesWithACommonPrefix() throws IOException {
+        try (RunningServer server = RunningServer.start("--save", "");
+                RespClient client = new RespClient(server.port())) {
+            fill(client, new Kind("page:*", "string", 300, 300, 0, "SET page:" + "x".repeat(20_000) + "# v EX 100000"));
+            DiskStore store = server.context().keyspace().diskStore();
+            store.flush();
+            store.compact();
+            JsonObject report = space(server, "--json").exited(0).json();
+            double bytes = (double) store.fileBytes();
+            assertEquals(bytes, report.get("live_bytes").getAsDouble(), bytes / 5);
+        }
+    }
+
+    /** The sample looks up the key of each drawn expiry time, which is where it is held. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void endsWithItsClientAndAtAShutdown(boolean shutsDown) throws IOException {
+        AtomicInteger lookups = new AtomicInteger();
+        try (RunningServer server = RunningServer.start(SlowReads.TINY_CACHES.toArray(String[]::new));
+                RespClient client = new RespClient(server.port())) {
+            fill(client, new Kind("flag:*", "string", 3000, 3000, 20, "SET flag:#:$ v EX 100000"));
+            server.context().keyspace().diskStore().flush();
+            try (RespClient sampling = new RespClient(server.port())) {
+                DiskReads.injectFaults(mode -> {
+                    if (Thread.currentThread().getName().startsWith("operator-")) {
+                        lookups.incrementAndGet();
+                        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200));
+                    }
+                });
+                sampling.send("SPACESAMPLE", "DURATION", "600");
+                sampling.flush();
+                await("the sample has begun", () -> lookups.get() > 0);
+                if (shutsDown) {
+                    server.end();
+                }
+            }
+            if (!shutsDown) {
+                await(
+                        "the sample has ended",
+                        () -> !String.valueOf(client.call("SPACESAMPLE", "DURATION", "1"))
+                                .contains("in progress"));
+            }
+            assertTrue(lookups.get() < 80, "even the first sample takes more than these " + lookups + " lookups");
+        } finally {
+            DiskReads.injectFaults(null);
         }
     }
 

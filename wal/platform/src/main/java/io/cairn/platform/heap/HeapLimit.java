@@ -65,6 +65,8 @@ public enum HeapLimit {
     IDLE_INTERPRETERS(Kind.RESIDENT, ofHeap(1, 4)),
     /** ACL users. */
     USERS(Kind.STORED, ofHeap(1, 8)),
+    /** The rows that SPACESAMPLE has drawn. It can take minutes, so others cannot wait for it. */
+    SPACE_SAMPLE(Kind.RESIDENT, ofHeap(1, 8).atMostMib(12)),
     /** The data of {@code engine memory}. */
     DATASET(Kind.RESIDENT, ofHeap(3, 4)),
 
