@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
@@ -99,6 +100,11 @@ public final class Collector {
         Keyspace keyspace = context.keyspace();
         if (keyspace.failure() != null) {
             return false;
+        }
+        keyspace.store().requireSpace();
+        if (!context.admission().mayWrite(Writer.CLEANUP)) {
+            context.admission().backOff();
+            return true;
         }
         List<byte[]> versions = marks(keyspace, SystemRows.TRASHED_VERSION, MARKS_PER_RUN);
         versions.removeIf(mark -> !keyspace.earlyVersions().isGarbage(version(mark)));

@@ -11,7 +11,9 @@ import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.CorruptStoreException;
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
@@ -154,7 +156,9 @@ final class Expirer {
 
     /** Deletes some expired keys and hash fields, and returns whether there may be more. */
     boolean runOnce() {
-        return runOnce(context.clock().wallMillis());
+        boolean[] hasMore = {false};
+        DiskReads.inBackground(() -> hasMore[0] = runOnce(context.clock().wallMillis()));
+        return hasMore[0];
     }
 
     /** See {@link Janitor#deleteExpired}. It uses an instance of its own, so that any thread can call it. */
@@ -186,6 +190,10 @@ final class Expirer {
             return false;
         }
         nextMillis = 0;
+        if (!context.admission().mayWrite(Writer.CLEANUP)) {
+            context.admission().backOff();
+            return true;
+        }
         try {
             if (keysLeft.get() <= MAX_LOOKUPS / 2
                     && hashes.size() <= LOOKUPS_PER_ITERATION
@@ -197,7 +205,7 @@ final class Expirer {
                     enqueueFound();
                 }
             }
-            prefetch.run(this::nextEntries, this::load);
+            prefetch.run(this::nextEntries, entry -> DiskReads.inBackground(() -> load(entry)));
             batch.begin(now);
             if (!context.expiresAndEvicts()) {
                 return false; // the node became a replica or was paused after the previous batch

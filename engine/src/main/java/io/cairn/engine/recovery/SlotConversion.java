@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
+import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.maintenance.Collector;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
@@ -20,6 +21,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -81,7 +83,7 @@ final class SlotConversion {
         try (RowCursor cursor = JoinedCursor.over(keyspace.store(), from, to, ReadMode.DISK)) {
             cursor.seekToFirst();
             while (cursor.valid()) {
-                keyspace.maintain(batch -> copy(cursor, first, counts, expires, batch));
+                write(keyspace, batch -> copy(cursor, first, counts, expires, batch));
                 logProgress();
             }
         }
@@ -120,6 +122,13 @@ final class SlotConversion {
         }
     }
 
+    /** Writes one of many batches, no faster than they are flushed. */
+    private static void write(Keyspace keyspace, Consumer<RowBatch> changes) {
+        new WriteAdmission(() -> keyspace).await(WriteAdmission.Writer.BACKGROUND);
+        keyspace.store().requireSpace();
+        keyspace.maintain(changes);
+    }
+
     private void logProgress() {
         if (Stopwatch.nanos() - loggedNanos > PROGRESS_INTERVAL_NANOS) {
             loggedNanos = Stopwatch.nanos();
@@ -142,7 +151,7 @@ final class SlotConversion {
         try (RowCursor cursor = keyspace.store().cursor(Family.META, from, to, ReadMode.DISK)) {
             cursor.seekToFirst();
             while (cursor.valid()) {
-                keyspace.maintain(batch -> {
+                write(keyspace, batch -> {
                     for (int i = 0; i < KEYS_PER_BATCH && !batch.isFull() && cursor.valid(); i++, cursor.next()) {
                         Collector.deleteExpiries(cursor.key(), cursor.value(), batch);
                     }

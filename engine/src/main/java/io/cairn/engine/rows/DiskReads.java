@@ -62,6 +62,7 @@ public final class DiskReads {
         private long awaitedCount;
         private long awaitedNanos;
         private int lookups;
+        private boolean isInBackground;
         private long queuedNanos = -1; // when the lookup in progress began, if it is a sample
 
         private OfThread() {}
@@ -96,6 +97,7 @@ public final class DiskReads {
     private final ReadFaults readFaults = new ReadFaults();
     private final CallLatency latency = new CallLatency();
     private final LongAdder inFlight = new LongAdder();
+    private final LongAdder backgroundLookups = new LongAdder();
     private final LongAdder count = new LongAdder();
     private final LongAdder nanos = new LongAdder();
 
@@ -120,11 +122,31 @@ public final class DiskReads {
         faults = hook;
     }
 
+    /** Runs work for which no client waits, and counts its reads as {@link #backgroundLookups}. */
+    public static void inBackground(Runnable work) {
+        OfThread own = ofThread();
+        boolean wasInBackground = own.isInBackground;
+        own.isInBackground = true;
+        try {
+            work.run();
+        } finally {
+            own.isInBackground = wasInBackground;
+        }
+    }
+
+    /** The number of lookups and seeks {@link #inBackground}, whether or not they have needed the disk. */
+    public long backgroundLookups() {
+        return backgroundLookups.sum();
+    }
+
     /** Begins a read, and returns the value to pass to {@link #end}. */
     public long begin(ReadMode mode) {
         long begunNanos = 0;
+        OfThread own = ofThread();
+        if (own.isInBackground) {
+            backgroundLookups.increment();
+        }
         if (mode.mayWait()) {
-            OfThread own = ofThread();
             own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 && claimSample() ? RunQueue.waitedNanos() : -1;
             begunNanos = Stopwatch.nanos();
             own.reader.begin(readFaults, begunNanos);

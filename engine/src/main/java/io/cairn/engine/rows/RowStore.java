@@ -93,6 +93,14 @@ public interface RowStore extends RowView, RowSink {
     }
 
     /**
+     * Whether further rows would be buffered on the heap without a limit. A writer that ignores {@link #isBehind} must
+     * still wait for this.
+     */
+    default boolean isOverfull() {
+        return false;
+    }
+
+    /**
      * Deletes ranges that are never written or read again; until the next {@link #flush}, reads in them have undefined
      * results. It runs concurrently with writes and does not block them. If a later write survives a crash, so does the
      * deletion. A range of META includes its value rows, here and in {@link DiskStore#reclaim}.

@@ -45,6 +45,11 @@ public final class WriteAdmission {
         /** At the end of its time slice, the janitor waits only for the replicas, so that a busy disk cannot starve it. */
         OVERDUE_MAINTENANCE,
         /**
+         * Each step of expiry and of garbage collection waits while the memtable is overfull, so that it cannot fill the
+         * heap. That does not starve them, because clients stop earlier.
+         */
+        CLEANUP,
+        /**
          * A slot import leaves the store's headroom to clients, and also waits for the WAL, the replicas and the end of a
          * pause. It must ask within a batch, because a pause begins between batches.
          */
@@ -110,6 +115,7 @@ public final class WriteAdmission {
             case POOLED_CLIENT, PUBLISHER -> !isDiskBehind(keyspace);
             case MAINTENANCE -> !isDiskBehind(keyspace) && !isThrottled();
             case OVERDUE_MAINTENANCE -> !isThrottled();
+            case CLEANUP -> !keyspace.store().isOverfull();
             case SLOT_IMPORT -> hasHeadroom(keyspace) && !isDiskBehind(keyspace) && !isThrottled() && !isPaused();
             case BACKGROUND -> hasHeadroom(keyspace);
         };

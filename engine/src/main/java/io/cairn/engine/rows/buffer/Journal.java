@@ -13,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
-import java.util.function.ObjLongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -61,6 +60,13 @@ public final class Journal {
         }
     }
 
+    /** Receives the frames during recovery. */
+    @FunctionalInterface
+    interface Reader {
+        /** Returns false to end the journal before this frame. */
+        boolean accepts(ByteBuffer frame, long number);
+    }
+
     private final Path directory;
 
     /** Maps the first frame number of each file to its last. */
@@ -98,7 +104,7 @@ public final class Journal {
      * Passes the frames after {@code flushed}, with their numbers, to the reader. Deletes all other frames, because
      * their numbers will be reused.
      */
-    void read(long flushed, ObjLongConsumer<ByteBuffer> reader) {
+    void read(long flushed, Reader reader) {
         try {
             long last = flushed;
             NavigableMap<Long, Path> found = list(directory);
@@ -123,7 +129,7 @@ public final class Journal {
     }
 
     /** Reads one file, truncates it after its last intact frame, and returns that frame's number. */
-    private static long read(Path path, long first, long known, ObjLongConsumer<ByteBuffer> reader) throws IOException {
+    private static long read(Path path, long first, long known, Reader reader) throws IOException {
         try (RandomAccessFile in = new RandomAccessFile(path.toFile(), "rw")) {
             byte[] bytes = {};
             long number = first;
@@ -140,8 +146,8 @@ public final class Journal {
                 if (checksum(number, List.of(frame)) != checksum) {
                     break;
                 }
-                if (number > known) {
-                    reader.accept(frame, number);
+                if (number > known && !reader.accepts(frame, number)) {
+                    break;
                 }
                 end += HEADER_BYTES + length;
             }

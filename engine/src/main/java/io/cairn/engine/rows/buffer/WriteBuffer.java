@@ -145,14 +145,19 @@ public final class WriteBuffer {
         journalWriter.start();
     }
 
-    private void recover(ByteBuffer frame, long number) {
+    /** Refuses a frame if the journal is far larger than two memtables, as after a reduction of the memory budget. */
+    private boolean recover(ByteBuffer frame, long number) {
         Memtable active = memtables.active;
+        if (memtables.frozen != null && excess(active) > memtableBytes) {
+            return false;
+        }
         if (active.fill() >= 1 && memtables.frozen == null) {
             active.lastFrame = lastFrame;
             memtables = new Memtables(new Memtable(memtableBytes, active), active);
         }
         memtables.active.add(frame);
         lastFrame = number;
+        return true;
     }
 
     // ---- readers
@@ -455,6 +460,11 @@ public final class WriteBuffer {
      */
     public boolean isNearlyBehind() {
         return (throttle.isNearlyBehind() || excessBytes() >= Records.HEAP_BYTES_MAX) && canCatchUp();
+    }
+
+    /** Whether the active memtable has used all its off-heap memory, so that further rows would go to the heap. */
+    public boolean isOverfull() {
+        return throttle.isOverfull() && canCatchUp();
     }
 
     private boolean canCatchUp() {

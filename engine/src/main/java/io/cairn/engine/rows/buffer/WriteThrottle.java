@@ -32,6 +32,7 @@ final class WriteThrottle {
     private long fullNanos;
     private volatile boolean isFull;
     private volatile boolean isNearlyFull;
+    private volatile boolean isOverfull;
     private volatile boolean isLimited;
     private volatile long notBeforeNanos;
     private final AtomicLong flushSteps = new AtomicLong();
@@ -44,6 +45,11 @@ final class WriteThrottle {
     /** Whether writers wait for a flush, rather than for the rate limit. */
     boolean isFull() {
         return isFull;
+    }
+
+    /** Whether the memtable has reached the level at which all clients wait, however far the flush has advanced. */
+    boolean isOverfull() {
+        return isOverfull;
     }
 
     boolean isNearlyBehind() {
@@ -63,6 +69,9 @@ final class WriteThrottle {
     /** Reports the fill level of the active memtable; see {@link Memtable#fill}. */
     void filled(double now) {
         fill = now;
+        if (isOverfull != fill > FILL_MAX) {
+            isOverfull = fill > FILL_MAX;
+        }
         if (isNearlyFull != fill > allowed - CLIENT_RESERVE) {
             isNearlyFull = fill > allowed - CLIENT_RESERVE;
         }

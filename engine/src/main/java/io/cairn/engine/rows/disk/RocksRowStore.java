@@ -506,6 +506,11 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public boolean isOverfull() {
+        return buffer.isOverfull();
+    }
+
+    @Override
     public void drop(List<RowRange> ranges) {
         buffer.drop(ranges.stream().flatMap(RocksRowStore::withValues).toList());
         ranges.forEach(caches::dropped);

@@ -37,6 +37,7 @@ final class WriteAdmissionTest {
     private final LiveSize size = new LiveSize(0, () -> {});
     private boolean isStoreBehind;
     private boolean isStoreNearlyBehind;
+    private boolean isStoreOverfull;
     private Wal wal;
     private Keyspace keyspace;
     private WriteAdmission admission;
@@ -50,6 +51,7 @@ final class WriteAdmissionTest {
                 (proxy, method, args) -> switch (method.getName()) {
                     case "isBehind" -> isStoreBehind;
                     case "isNearlyBehind" -> isStoreBehind || isStoreNearlyBehind;
+                    case "isOverfull" -> isStoreOverfull;
                     default -> method.invoke(rows, args);
                 });
         WalOptions options = WalOptions.defaults().withSegmentBytes(SEGMENT_BYTES);
@@ -80,9 +82,16 @@ final class WriteAdmissionTest {
     }
 
     @Test
-    void aSlowStoreStallsAllButOverdueMaintenance() {
+    void aSlowStoreStallsAllButOverdueMaintenanceAndCleanup() {
         isStoreBehind = true;
         assertWaiting(CLIENT, POOLED_CLIENT, PUBLISHER, MAINTENANCE, SLOT_IMPORT, BACKGROUND);
+    }
+
+    @Test
+    void anOverfullStoreAlsoStallsCleanup() {
+        isStoreBehind = true;
+        isStoreOverfull = true;
+        assertWaiting(CLIENT, POOLED_CLIENT, PUBLISHER, MAINTENANCE, Writer.CLEANUP, SLOT_IMPORT, BACKGROUND);
     }
 
     @Test

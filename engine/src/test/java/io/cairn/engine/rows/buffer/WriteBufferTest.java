@@ -16,6 +16,7 @@ import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.NewerRows;
 import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
@@ -212,6 +213,22 @@ class WriteBufferTest {
     }
 
     @Test
+    void recoversNoMoreOfTheJournalThanItsMemtablesCanHold() {
+        String row = "x".repeat(100_000);
+        int count = (int) (3 * Records.HEAP_BYTES_MAX / row.length());
+        rows = new WriteBuffer((memtable, progress) -> {}, 8 * Records.HEAP_BYTES_MAX, directory, 0);
+        for (int i = 0; i < count; i++) {
+            rows.add(meta("k" + i, row));
+        }
+        rows.awaitJournal();
+        rows.close();
+
+        open(memtable -> await(blocked));
+        assertArrayEquals(bytes(row), findRecovered("k" + count / 4));
+        assertNull(findRecovered("k" + (count - 1)), "it is left to the replay of the WAL");
+    }
+
+    @Test
     void reportsNoBackPressureWhenClosed() throws InterruptedException {
         open(memtable -> await(blocked));
         rows.add(meta("first", "x".repeat((int) WINDOW_BYTES)));
@@ -306,6 +323,10 @@ class WriteBufferTest {
 
     private byte[] find(String key) {
         return rows.find(Family.META, 7, 1, bytes(key));
+    }
+
+    private byte[] findRecovered(String key) {
+        return rows.find(Family.META, RowHash.of(1, bytes(key)), 1, bytes(key));
     }
 
     private static BatchRows meta(String key, String row) {
