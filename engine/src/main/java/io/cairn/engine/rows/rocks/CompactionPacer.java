@@ -36,7 +36,7 @@ public final class CompactionPacer {
 
     private static final int AMPLIFICATION_DOUBLINGS = 16;
 
-    /** Background tasks alone stay below this rate of lookups and seeks, except while they load flushed scores. */
+    /** Expiry is not counted. Other background tasks alone mostly stay below this rate of lookups and seeks. */
     private static final int CLIENT_READS_PER_SECOND = 100;
 
     /** The debt from which writers are throttled. */
@@ -145,9 +145,10 @@ public final class CompactionPacer {
         Statistics statistics = database.tuning().statistics();
         long totalReads = statistics.getTickerCount(TickerType.NUMBER_KEYS_READ)
                 + statistics.getTickerCount(TickerType.NUMBER_MULTIGET_KEYS_READ)
-                + statistics.getTickerCount(TickerType.NUMBER_DB_SEEK);
+                + statistics.getTickerCount(TickerType.NUMBER_DB_SEEK)
+                - database.reads().backgroundLookups();
         double kept = Math.exp(-seconds / AVERAGE_SECONDS);
-        readsPerSecond = kept * readsPerSecond + (totalReads - reads) / AVERAGE_SECONDS;
+        readsPerSecond = kept * readsPerSecond + Math.max(0, totalReads - reads) / AVERAGE_SECONDS;
         writtenPerSecond = kept * writtenPerSecond + (totalBytes - writtenBytes) / AVERAGE_SECONDS;
         reads = totalReads;
         writtenBytes = totalBytes;

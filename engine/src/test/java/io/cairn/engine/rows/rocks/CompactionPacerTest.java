@@ -3,6 +3,7 @@ package io.cairn.engine.rows.rocks;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.testing.peer.Await;
@@ -126,6 +127,16 @@ class CompactionPacerTest {
         pacer.update(0);
         assertEquals(CompactionPacer.YIELDING_BYTES_PER_SECOND, compactionRate());
         pacer.lift();
+        assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
+    }
+
+    @Test
+    void compactionDoesNotYieldToExpiry() {
+        CompactionPacer pacer = new CompactionPacer(database);
+        for (int i = 0; i < 1000; i++) {
+            DiskReads.inBackground(() -> database.get(Family.ROWS, new byte[1], ReadMode.DISK));
+        }
+        pacer.update(0);
         assertEquals(CompactionPacer.UNLIMITED_BYTES_PER_SECOND, compactionRate());
     }
 
