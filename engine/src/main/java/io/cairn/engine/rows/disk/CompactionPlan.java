@@ -66,7 +66,10 @@ final class CompactionPlan {
                 .filter(files::isInLastLevel)
                 .map(Sst::lastKey)
                 .toArray(byte[][]::new);
-        this.lastKeys = Arrays.copyOf(keys, Math.max(0, keys.length - 1));
+        this.lastKeys = IntStream.range(0, keys.length - 1)
+                .filter(at -> at == 0 || !Arrays.equals(keys[at - 1], keys[at])) // shortened keys can be equal
+                .mapToObj(at -> keys[at])
+                .toArray(byte[][]::new);
         this.sizes = new double[lastKeys.length + 1];
         files.files().forEach(file -> spread(file.bytes(), file.firstKey(), file.lastKey(), sizes));
     }

@@ -10,8 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.LevelMetaData;
-import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TableProperties;
 
 /**
@@ -30,6 +28,7 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
     /**
      * One SST file.
      *
+     * @param firstKey like {@code lastKey}, only a bound if the keys are long
      * @param rows the number of rows, including those that newer files have replaced or deleted
      * @param deletions the number of tombstones, including range tombstones
      * @param rawBytes the size of the keys and values before compression
@@ -57,16 +56,16 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
                     && (to == null || Arrays.compareUnsigned(firstKey, to) <= 0);
         }
 
-        private static Sst of(String name, int level, SstFileMetaData file, TableProperties table) {
+        private static Sst of(LiveFile file, TableProperties table) {
             String compression = table.getCompressionName();
             // Only an ingested file has no column family of its own.
-            boolean isFlushed = level == 0 && table.getColumnFamilyId() == Integer.MAX_VALUE;
+            boolean isFlushed = file.level() == 0 && table.getColumnFamilyId() == Integer.MAX_VALUE;
             return new Sst(
-                    name,
-                    level,
-                    file.smallestKey(),
-                    file.largestKey(),
-                    file.size(),
+                    file.name(),
+                    file.level(),
+                    file.firstKey(),
+                    file.lastKey(),
+                    file.bytes(),
                     table.getNumEntries() - table.getNumDeletions(),
                     table.getNumDeletions(),
                     table.getRawKeySize() + table.getRawValueSize(),
@@ -89,22 +88,16 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
             // With the properties from before and after the listing, a concurrent compaction hides no files.
             Map<String, TableProperties> tables = new HashMap<>();
             db.getPropertiesOfAllTables(database.handle(family))
-                    .forEach((path, table) -> tables.put(name(path), table));
-            List<LevelMetaData> levels =
-                    db.getColumnFamilyMetaData(database.handle(family)).levels();
-            if (!levels.stream()
-                    .flatMap(level -> level.files().stream())
-                    .allMatch(file -> tables.containsKey(name(file.fileName())))) {
+                    .forEach((path, table) -> tables.put(LiveFile.nameOf(path), table));
+            List<LiveFile> listed = database.listFiles(family);
+            if (!listed.stream().allMatch(file -> tables.containsKey(file.name()))) {
                 db.getPropertiesOfAllTables(database.handle(family))
-                        .forEach((path, table) -> tables.put(name(path), table));
+                        .forEach((path, table) -> tables.put(LiveFile.nameOf(path), table));
             }
-            for (LevelMetaData level : levels) {
-                for (SstFileMetaData file : level.files()) {
-                    String name = name(file.fileName());
-                    TableProperties table = tables.get(name);
-                    if (table != null) { // otherwise the file existed only during the listing
-                        found.add(Sst.of(name, level.level(), file, table));
-                    }
+            for (LiveFile file : listed) {
+                TableProperties table = tables.get(file.name());
+                if (table != null) { // otherwise the file existed only during the listing
+                    found.add(Sst.of(file, table));
                 }
             }
         });
@@ -116,10 +109,6 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
     /** Whether these are still the files of the column family. */
     boolean isCurrent(RocksDatabase database, Family family) {
         return version == database.property(family, "rocksdb.current-super-version-number");
-    }
-
-    static String name(String path) {
-        return path.substring(path.lastIndexOf('/') + 1);
     }
 
     /**

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowCursor;
@@ -55,6 +56,8 @@ final class FileMergeCursor implements RowCursor {
 
     /** The keys of a batch ascend, so its lookups read each block about once instead of once per key. */
     private static final int BATCH_KEYS_MAX = 256;
+
+    private static final int BATCH_KEY_BYTES_MAX = LargeRows.THRESHOLD_BYTES;
 
     /** The lookups take most of the time of a repair, so other threads perform those of the next batches. */
     private static final int BATCHES_AHEAD = 3;
@@ -151,9 +154,7 @@ final class FileMergeCursor implements RowCursor {
         byte[] high = forward ? to : position;
         database.sstFiles(family).stream()
                 .map(file -> new Source(
-                        Path.of(file.path(), file.fileName()),
-                        max(low, file.smallestKey()),
-                        min(RowCursor.successor(file.largestKey()), high)))
+                        database.path(file), max(low, file.firstKey()), min(RowCursor.successor(file.lastKey()), high)))
                 .filter(source -> Arrays.compareUnsigned(source.from, source.to) < 0)
                 .sorted((one, other) -> compare(entry(one), entry(other)))
                 .forEach(ahead::add);
@@ -210,13 +211,14 @@ final class FileMergeCursor implements RowCursor {
 
     private BatchLookup nextKeys() {
         List<byte[]> keys = new ArrayList<>();
-        while (keys.size() < batchKeys) {
+        for (long bytes = 0; keys.size() < batchKeys && bytes < BATCH_KEY_BYTES_MAX; ) {
             try {
                 byte[] found = nearestKey(unbatched);
                 if (found == null) {
                     break;
                 }
                 keys.add(found);
+                bytes += found.length;
                 unbatched = forward ? RowCursor.successor(found) : found;
             } catch (FileReplacedException e) {
                 listFiles(unbatched);

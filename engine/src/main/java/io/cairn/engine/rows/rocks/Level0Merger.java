@@ -4,8 +4,6 @@ import io.cairn.engine.rows.Family;
 import io.cairn.platform.Switch;
 import java.util.ArrayList;
 import java.util.List;
-import org.rocksdb.LevelMetaData;
-import org.rocksdb.SstFileMetaData;
 
 /**
  * Merges the small files in level 0 of META, EXPIRES and SYSTEM among themselves.
@@ -54,37 +52,36 @@ public final class Level0Merger {
     }
 
     /** Returns the files that may be merged, newest first. */
-    private List<SstFileMetaData> candidates(Family family) {
-        List<LevelMetaData> levels = new ArrayList<>();
-        database.work(
-                "list its files",
-                db -> levels.addAll(
-                        db.getColumnFamilyMetaData(database.handle(family)).levels()));
-        long baseBytes = levels.stream()
-                .skip(1)
-                .mapToLong(LevelMetaData::size)
-                .filter(bytes -> bytes > 0)
+    private List<LiveFile> candidates(Family family) {
+        List<LiveFile> files = database.listFiles(family);
+        int baseLevel = files.stream()
+                .mapToInt(LiveFile::level)
+                .filter(level -> level > 0)
                 .findFirst()
-                .orElse(0);
-        List<SstFileMetaData> waiting = levels.get(0).files().stream()
-                .takeWhile(file -> !file.beingCompacted())
+                .orElse(-1);
+        long baseBytes = files.stream()
+                .filter(file -> file.level() == baseLevel)
+                .mapToLong(LiveFile::bytes)
+                .sum();
+        List<LiveFile> waiting = files.stream()
+                .takeWhile(file -> file.level() == 0 && !file.isBeingCompacted())
                 .toList();
         boolean isWorthCompacting = baseBytes < Switch.LEVEL_0_MERGE_BASE_BYTES.value()
-                || waiting.stream().mapToLong(SstFileMetaData::size).sum() > baseBytes / BASE_PART;
+                || waiting.stream().mapToLong(LiveFile::bytes).sum() > baseBytes / BASE_PART;
         int keptFiles = isWorthCompacting ? database.targets(family).level0Files() : 0; // they trigger the compaction
         return waiting.subList(0, Math.max(0, waiting.size() - keptFiles));
     }
 
     /** Takes files as long as each is hardly larger than all newer ones together, so a row is rewritten only a few times. */
-    private static List<String> newestOfSimilarSize(List<SstFileMetaData> files, long maxBytes) {
+    private static List<String> newestOfSimilarSize(List<LiveFile> files, long maxBytes) {
         List<String> names = new ArrayList<>();
         long bytes = 0;
-        for (SstFileMetaData file : files) {
-            if (bytes + file.size() > maxBytes || (bytes > 0 && file.size() > bytes + bytes / 4)) {
+        for (LiveFile file : files) {
+            if (bytes + file.bytes() > maxBytes || (bytes > 0 && file.bytes() > bytes + bytes / 4)) {
                 break;
             }
-            names.add(FamilyFiles.name(file.fileName()));
-            bytes += file.size();
+            names.add(file.name());
+            bytes += file.bytes();
         }
         return names;
     }

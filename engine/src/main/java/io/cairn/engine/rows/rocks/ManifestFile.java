@@ -22,8 +22,8 @@ import java.util.zip.CRC32C;
  * <p><i>Immutable.</i>
  */
 final class ManifestFile {
-    private static final int BLOCK_BYTES = 32 << 10;
-    private static final int HEADER_BYTES = 7;
+    static final int BLOCK_BYTES = 32 << 10;
+    static final int HEADER_BYTES = 7;
 
     private ManifestFile() {}
 

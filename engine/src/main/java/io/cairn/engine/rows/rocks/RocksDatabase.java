@@ -33,13 +33,13 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.KeyMayExist;
+import org.rocksdb.LevelMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TickerType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,7 +66,7 @@ public final class RocksDatabase {
     public static final long SKIPPED_MAX = 256;
 
     /** The SST files of a column family in one version of the database. */
-    private record Listing(long version, List<SstFileMetaData> files) {}
+    private record Listing(long version, List<LiveFile> files) {}
 
     /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {
@@ -80,6 +80,7 @@ public final class RocksDatabase {
 
     final Gate gate;
     private final RocksDB db;
+    private final Path directory;
     private final RocksTuning tuning;
     private final ColumnFamilyHandle[] handles;
     private final ReadOptions diskReads = new ReadOptions();
@@ -94,6 +95,7 @@ public final class RocksDatabase {
     private final DiskReads reads = new DiskReads();
     private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
+    private final ManifestListing manifestListing;
     private volatile Corruption corruption = new Corruption();
     private final List<LevelTargets> targets; // by column family
     private volatile boolean areCompactionsResumed;
@@ -104,6 +106,8 @@ public final class RocksDatabase {
         this.targets = new CopyOnWriteArrayList<>(targets);
         this.gate = new Gate(what);
         this.db = db;
+        this.directory = Path.of(db.getName());
+        this.manifestListing = new ManifestListing(directory);
         this.tuning = tuning;
         this.isStrict = tuning.databaseOptions().paranoidChecks();
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
@@ -288,20 +292,36 @@ public final class RocksDatabase {
     }
 
     /** The SST files of a column family. They are listed again only after a change. */
-    List<SstFileMetaData> sstFiles(Family family) {
+    List<LiveFile> sstFiles(Family family) {
         long version = property(family, "rocksdb.current-super-version-number");
         Listing known = listings.get(family);
         if (known != null && known.version() == version) {
             return known.files();
         }
-        List<SstFileMetaData> files = new ArrayList<>();
-        work(
-                "list its files",
-                open -> open.getColumnFamilyMetaData(handle(family))
-                        .levels()
-                        .forEach(level -> files.addAll(level.files())));
-        listings.put(family, new Listing(version, List.copyOf(files)));
+        List<LiveFile> files = listFiles(family);
+        listings.put(family, new Listing(version, files));
         return files;
+    }
+
+    /** Lists the SST files by level; those of level 0 from the newest to the oldest, and the others by key. */
+    List<LiveFile> listFiles(Family family) {
+        List<LiveFile> files = new ArrayList<>();
+        work("list its files", open -> {
+            List<LiveFile> shortened = manifestListing.list(open, family);
+            if (shortened != null) {
+                files.addAll(shortened);
+                return;
+            }
+            for (LevelMetaData level :
+                    open.getColumnFamilyMetaData(handle(family)).levels()) {
+                level.files().forEach(file -> files.add(LiveFile.of(level.level(), file)));
+            }
+        });
+        return List.copyOf(files);
+    }
+
+    Path path(LiveFile file) {
+        return directory.resolve(file.name());
     }
 
     /** The names of the SST and blob files that hold rows. */

@@ -26,13 +26,11 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.LevelMetaData;
 import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
-import org.rocksdb.SstFileMetaData;
 import org.rocksdb.TickerType;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
@@ -227,23 +225,19 @@ public final class RocksWriter implements AutoCloseable {
      */
     public void compactUpperLevels(Family family) {
         database.work("compact files", db -> {
-            List<LevelMetaData> levels =
-                    db.getColumnFamilyMetaData(database.handle(family)).levels();
-            int last = levels.size() - 1;
-            List<SstFileMetaData> upper = levels.stream()
-                    .limit(last)
-                    .flatMap(level -> level.files().stream())
-                    .toList();
-            long bytes = upper.stream().mapToLong(SstFileMetaData::size).sum();
-            if (last > 1
-                    && bytes > 0
-                    && bytes <= Math.min(MAX_UPPER_BYTES, levels.get(last).size() / 4)) {
+            List<LiveFile> files = database.listFiles(family);
+            int last = db.numberLevels(database.handle(family)) - 1;
+            List<LiveFile> upper =
+                    files.stream().filter(file -> file.level() < last).toList();
+            long bytes = upper.stream().mapToLong(LiveFile::bytes).sum();
+            long lastBytes = files.stream().mapToLong(LiveFile::bytes).sum() - bytes;
+            if (last > 1 && bytes > 0 && bytes <= Math.min(MAX_UPPER_BYTES, lastBytes / 4)) {
                 try (CompactionOptions how = new CompactionOptions().setOutputFileSizeLimit(RocksTuning.FILE_BYTES)) {
                     how.setCompression(CompressionType.DISABLE_COMPRESSION_OPTION);
                     db.compactFiles(
                             how,
                             database.handle(family),
-                            upper.stream().map(SstFileMetaData::fileName).toList(),
+                            upper.stream().map(LiveFile::name).toList(),
                             last - 1,
                             0,
                             null);

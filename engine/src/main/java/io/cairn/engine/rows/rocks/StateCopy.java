@@ -95,8 +95,8 @@ public final class StateCopy {
     /** Whether the corrupt file has only rows that the last copy had seen. */
     private boolean isInOlderFile(CorruptStoreException e) {
         return database.sstFiles(Family.SYSTEM).stream()
-                .anyMatch(file -> file.largestSeqno() <= sequence
-                        && String.valueOf(e.getMessage()).contains(file.fileName()));
+                .anyMatch(file -> file.lastSequence() <= sequence
+                        && String.valueOf(e.getMessage()).contains("/" + file.name()));
     }
 
     private void write(long atSequence) throws IOException {

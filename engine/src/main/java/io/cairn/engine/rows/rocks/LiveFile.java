@@ -1,0 +1,37 @@
+package io.cairn.engine.rows.rocks;
+
+import org.rocksdb.SstFileMetaData;
+
+/**
+ * An SST file of the current version of a database.
+ *
+ * <p><i>Immutable.</i>
+ *
+ * @param firstKey its first key, or a lower bound if that is long
+ * @param lastKey its last key, or an upper bound if that is long
+ * @param isBeingCompacted false also if that is unknown
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record LiveFile(
+        String name,
+        int level,
+        long bytes,
+        byte[] firstKey,
+        byte[] lastKey,
+        long lastSequence,
+        boolean isBeingCompacted) {
+    static LiveFile of(int level, SstFileMetaData file) {
+        return new LiveFile(
+                nameOf(file.fileName()),
+                level,
+                file.size(),
+                file.smallestKey(),
+                file.largestKey(),
+                file.largestSeqno(),
+                file.beingCompacted());
+    }
+
+    static String nameOf(String path) {
+        return path.substring(path.lastIndexOf('/') + 1);
+    }
+}
