@@ -1,11 +1,13 @@
 package io.cairn.engine.types.json;
 
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 
 /**
- * A growing byte array that reserves heap before it allocates.
+ * A growing byte array that reserves heap before it allocates. The reservation covers the old and the new array, which
+ * exist together while the contents are copied.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -18,8 +20,9 @@ public final class TextBuffer {
     private final LongConsumer reserve;
     private byte[] bytes = {};
     private int length;
+    private long reservedBytes;
 
-    /** Creates a buffer that reports each growth to {@code reserve}, which may throw. */
+    /** Creates a buffer that reports each increase of its reservation to {@code reserve}, which may throw. */
     public TextBuffer(long capacity, LongConsumer reserve) {
         this.reserve = reserve;
         makeRoom(capacity);
@@ -103,7 +106,7 @@ public final class TextBuffer {
 
     /** Returns the contents. The array may be the buffer's own, so the buffer must not be changed afterwards. */
     public byte[] toArray() {
-        return length == bytes.length ? bytes : Arrays.copyOf(bytes, length);
+        return length == bytes.length ? bytes : copy(length);
     }
 
     private void makeRoom(long more) {
@@ -114,8 +117,17 @@ public final class TextBuffer {
         if (needed > MAX_BYTES) {
             throw new StorageException("ERR the JSON text would be longer than 2 GB");
         }
-        int capacity = (int) Math.min(MAX_BYTES, Math.max(needed, Math.max(16, 2L * bytes.length)));
-        reserve.accept(capacity - bytes.length);
-        bytes = Arrays.copyOf(bytes, capacity);
+        // A large buffer grows by less, so that its reservation exceeds its length by less.
+        long step = bytes.length < LargeRows.THRESHOLD_BYTES ? bytes.length : bytes.length / 2;
+        bytes = copy((int) Math.min(MAX_BYTES, Math.max(needed, Math.max(16, bytes.length + step))));
+    }
+
+    private byte[] copy(int capacity) {
+        long peakBytes = (long) bytes.length + capacity;
+        if (peakBytes > reservedBytes) {
+            reserve.accept(peakBytes - reservedBytes);
+            reservedBytes = peakBytes;
+        }
+        return Arrays.copyOf(bytes, capacity);
     }
 }
