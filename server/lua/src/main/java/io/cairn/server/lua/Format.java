@@ -26,7 +26,7 @@ final class Format {
 
     static Object format(Lua lua, @Nullable Object[] args) {
         LuaString form = Arguments.string(lua, args, 1);
-        TableLibrary.Joined joined = new TableLibrary.Joined(lua);
+        LuaBuffer joined = new LuaBuffer(lua);
         int argument = 1;
         int at = 0;
         while (at < form.length()) {
@@ -88,7 +88,7 @@ final class Format {
         return from == to ? 0 : Integer.parseInt(form.part(from, to).latin());
     }
 
-    private static void add(Lua lua, TableLibrary.Joined joined, Format format, @Nullable Object[] args, int argument) {
+    private static void add(Lua lua, LuaBuffer joined, Format format, @Nullable Object[] args, int argument) {
         switch (format.kind) {
             case 'c' -> {
                 int ch = Arguments.small(lua, args, argument) & 0xFF;
@@ -129,7 +129,7 @@ final class Format {
         return zero < 0 ? text : text.part(0, zero);
     }
 
-    private static void quote(TableLibrary.Joined joined, LuaString text) {
+    private static void quote(LuaBuffer joined, LuaString text) {
         joined.add('"');
         for (int i = 0; i < text.length(); i++) {
             int ch = text.at(i);

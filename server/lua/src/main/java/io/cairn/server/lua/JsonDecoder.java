@@ -1,6 +1,5 @@
 package io.cairn.server.lua;
 
-import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.regex.Matcher;
@@ -256,18 +255,18 @@ final class JsonDecoder {
             lua.memory.addString(to - from);
             return LuaString.of(Arrays.copyOfRange(text, from, to));
         }
-        ByteArrayOutputStream all = new ByteArrayOutputStream();
-        all.write(text, from, to - from);
+        LuaBuffer all = new LuaBuffer(lua);
+        all.add(text, from, to);
         int position = to;
         while (position < end && text[position] != '"') {
             if (text[position] != '\\') {
-                all.write(text[position++]);
+                all.add(text[position++]);
                 continue;
             }
             int kind = position + 1 < end ? text[position + 1] : 0;
             int plain = kind == 0 ? -1 : ESCAPE_CHARS.indexOf(kind);
             if (plain >= 0) {
-                all.write(UNESCAPED_CHARS.charAt(plain));
+                all.add(UNESCAPED_CHARS.charAt(plain));
                 position += 2;
             } else if (kind == 'u') {
                 int used = unicode(position, all);
@@ -283,7 +282,7 @@ final class JsonDecoder {
             return fail("unexpected end of string", end);
         }
         at = position + 1;
-        return lua.string(all.toByteArray());
+        return all.string();
     }
 
     /** Parses four hexadecimal digits, or returns -1. */
@@ -303,7 +302,7 @@ final class JsonDecoder {
     }
 
     /** Decodes a Unicode escape or surrogate pair to {@code out}. Returns the bytes consumed, or 0 if it is invalid. */
-    private int unicode(int position, ByteArrayOutputStream out) {
+    private int unicode(int position, LuaBuffer out) {
         int code = digits(position + 2);
         if (code < 0) {
             return 0;
@@ -319,7 +318,7 @@ final class JsonDecoder {
             used = 12;
         }
         byte[] bytes = new String(Character.toChars(code)).getBytes(StandardCharsets.UTF_8);
-        out.write(bytes, 0, bytes.length);
+        out.add(bytes, 0, bytes.length);
         return used;
     }
 }

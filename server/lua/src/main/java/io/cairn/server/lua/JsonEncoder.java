@@ -3,7 +3,6 @@ package io.cairn.server.lua;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
-import java.util.Arrays;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -16,7 +15,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonEncoder {
     private static final int MAX_SLOTS = 8000; // stack slots of a C function, which also limit the depth
-    private static final int CHECK_BYTES = 4096;
     private static final LuaString[] ESCAPES = new LuaString[256];
 
     static {
@@ -33,60 +31,30 @@ final class JsonEncoder {
 
     private final Lua lua;
     private final JsonLibrary.Settings settings;
-    private byte[] out = new byte[128];
-    private int size;
-    private int counted;
+    private final LuaBuffer out;
 
     JsonEncoder(Lua lua, JsonLibrary.Settings settings) {
         this.lua = lua;
         this.settings = settings;
+        this.out = new LuaBuffer(lua);
     }
 
     LuaString encode(@Nullable Object value) {
         append(value, 0, 1);
-        return lua.string(Arrays.copyOf(out, size));
-    }
-
-    private void reserve(int more) {
-        if (size + more > out.length) {
-            if (size + (long) more > Integer.MAX_VALUE / 2) {
-                throw lua.error("string length overflow");
-            }
-            out = Arrays.copyOf(out, Math.max(out.length * 2, size + more));
-        }
-        if (size - counted > CHECK_BYTES) {
-            lua.copy(size - counted);
-            lua.memory.take(size - counted);
-            counted = size;
-        }
-    }
-
-    private void ch(char ch) {
-        reserve(1);
-        out[size++] = (byte) ch;
-    }
-
-    private void raw(LuaString text) {
-        lua.copy(text.length());
-        reserve(text.length());
-        System.arraycopy(text.bytes(), 0, out, size, text.length());
-        size += text.length();
+        return out.string();
     }
 
     private void quoted(LuaString text) {
-        ch('"');
-        byte[] bytes = text.bytes();
-        reserve(bytes.length + 2);
-        for (byte ch : bytes) {
+        out.add('"');
+        for (byte ch : text.bytes()) {
             LuaString escape = ESCAPES[ch & 0xFF];
             if (escape == null) {
-                reserve(1);
-                out[size++] = ch;
+                out.add(ch);
             } else {
-                raw(escape);
+                out.add(escape);
             }
         }
-        ch('"');
+        out.add('"');
     }
 
     private LuaString number(double value) {
@@ -111,7 +79,7 @@ final class JsonEncoder {
         if (value instanceof LuaString string) {
             quoted(string);
         } else if (value instanceof Double number) {
-            raw(number(number));
+            out.add(number(number));
         } else if (value instanceof LuaTable table) {
             if (depth + 1 > settings.encodeDepth || slots + 3 > MAX_SLOTS) {
                 throw lua.error("Cannot serialise, excessive nesting (" + (depth + 1) + ")");
@@ -124,7 +92,7 @@ final class JsonEncoder {
                 object(table, depth + 1, slots);
             }
         } else if (value instanceof Boolean || value == null || value == LightData.NULL) {
-            raw(LuaString.latin(value instanceof Boolean ? value.toString() : "null"));
+            out.add(LuaString.latin(value instanceof Boolean ? value.toString() : "null"));
         } else {
             throw lua.error("Cannot serialise " + Conversions.type(value) + ": type not supported");
         }
@@ -166,37 +134,37 @@ final class JsonEncoder {
     }
 
     private void list(LuaTable table, int length, int depth, int slots) {
-        ch('[');
+        out.add('[');
         for (int i = 1; i <= length; i++) {
             if (i > 1) {
-                ch(',');
+                out.add(',');
             }
             append(table.get(i), depth, slots + 1);
         }
-        ch(']');
+        out.add(']');
     }
 
     private void object(LuaTable table, int depth, int slots) {
-        ch('{');
+        out.add('{');
         boolean isFirst = true;
         for (int position = table.following(0); position >= 0; position = table.following(position + 1)) {
             if (!isFirst) {
-                ch(',');
+                out.add(',');
             }
             isFirst = false;
             Object key = table.keyAt(position);
             if (key instanceof LuaString name) {
                 quoted(name);
             } else if (key instanceof Double number) {
-                ch('"');
-                raw(number(number));
-                ch('"');
+                out.add('"');
+                out.add(number(number));
+                out.add('"');
             } else {
                 throw lua.error("Cannot serialise " + Conversions.type(key) + ": table key must be a number or string");
             }
-            ch(':');
+            out.add(':');
             append(table.valueAt(position), depth, slots + 2);
         }
-        ch('}');
+        out.add('}');
     }
 }

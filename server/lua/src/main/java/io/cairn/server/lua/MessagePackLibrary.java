@@ -1,6 +1,5 @@
 package io.cairn.server.lua;
 
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 public final class MessagePackLibrary {
     private static final int MAX_LEVELS = 16; // more deeply nested tables are packed as nil
     private static final int MAX_SLOTS = 8000; // stack slots of a C function; limits results and depth
-    private static final int CHECK_BYTES = 4096;
 
     private MessagePackLibrary() {}
 
@@ -73,24 +71,24 @@ public final class MessagePackLibrary {
     /** Packs consecutive values. */
     private static final class Packer {
         private final Lua lua;
-        private final ByteArrayOutputStream out = new ByteArrayOutputStream();
-        private int counted;
+        private final LuaBuffer out;
 
         Packer(Lua lua) {
             this.lua = lua;
+            this.out = new LuaBuffer(lua);
         }
 
         LuaString pack(@Nullable Object[] values) {
             for (Object value : values) {
                 append(value, 0);
             }
-            return lua.string(out.toByteArray());
+            return out.string();
         }
 
         private void number(int first, long value, int bytes) {
-            out.write(first);
+            out.add(first);
             for (int i = bytes - 1; i >= 0; i--) {
-                out.write((int) (value >>> (8 * i)));
+                out.add((int) (value >>> (8 * i)));
             }
         }
 
@@ -100,7 +98,7 @@ public final class MessagePackLibrary {
          */
         private void length(int length, int first, int max, int one, int two, int four) {
             if (length <= max) {
-                out.write(first + length);
+                out.add(first + length);
             } else if (length < 256 && one > 0) {
                 number(one, length, 1);
             } else if (length < 65536) {
@@ -112,23 +110,17 @@ public final class MessagePackLibrary {
 
         private void append(@Nullable Object value, int level) {
             lua.work(1);
-            if (out.size() - counted > CHECK_BYTES) {
-                lua.memory.take(out.size() - counted);
-                counted = out.size();
-            }
             if (value instanceof LuaString string) {
                 length(string.length(), 0xA0, 31, 0xD9, 0xDA, 0xDB);
-                lua.copy(string.length());
-                lua.memory.add(string.length());
-                out.write(string.bytes(), 0, string.length());
+                out.add(string);
             } else if (value instanceof Double number) {
                 append(number);
             } else if (value instanceof Boolean truth) {
-                out.write(truth ? 0xC3 : 0xC2);
+                out.add(truth ? 0xC3 : 0xC2);
             } else if (value instanceof LuaTable table && level < MAX_LEVELS) {
                 append(table, level);
             } else {
-                out.write(0xC0);
+                out.add(0xC0);
             }
         }
 
@@ -146,7 +138,7 @@ public final class MessagePackLibrary {
         private void integer(long value) {
             if (value >= 0) {
                 if (value < 128) {
-                    out.write((int) value);
+                    out.add((int) value);
                 } else if (value < 256) {
                     number(0xCC, value, 1);
                 } else if (value < 65536) {
@@ -157,7 +149,7 @@ public final class MessagePackLibrary {
                     number(0xCF, value, 8);
                 }
             } else if (value >= -32) {
-                out.write((int) value);
+                out.add((int) value);
             } else if (value >= -128) {
                 number(0xD0, value, 1);
             } else if (value >= -32768) {

@@ -1,9 +1,11 @@
 package io.cairn.server.lua;
 
-import java.io.ByteArrayOutputStream;
 import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class StandardFunctions {
+    /** The heap of a string that {@code load} has read, without its bytes. */
+    private static final int PART_BYTES = 48;
+
     static final Builtin NEXT = new Builtin(StandardFunctions::next);
 
     private static final Builtin LIST_ITEM = new Builtin(StandardFunctions::listItem);
@@ -289,7 +294,7 @@ public final class StandardFunctions {
         LuaFunction reader = Arguments.function(lua, args, 1);
         LuaString name =
                 Arguments.optional(args, 2) == null ? LuaString.latin("=(load)") : Arguments.string(lua, args, 2);
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
+        List<LuaString> parts = new ArrayList<>();
         while (true) {
             Object chunk;
             try {
@@ -299,14 +304,22 @@ public final class StandardFunctions {
             }
             LuaString part = Conversions.string(chunk);
             if (chunk == null || (part != null && part.length() == 0)) {
-                return compiled(lua, LuaString.of(text.toByteArray()), name);
+                return compiled(lua, joined(lua, parts), name);
             } else if (part == null) {
                 return new Object[] {null, LuaString.latin("reader function must return a string")};
             }
             lua.copy(part.length());
-            lua.memory.take(part.length());
-            text.write(part.bytes(), 0, part.length());
+            lua.memory.take(PART_BYTES + (long) part.length());
+            parts.add(part);
         }
+    }
+
+    private static LuaString joined(Lua lua, List<LuaString> parts) {
+        long length = parts.stream().mapToLong(LuaString::length).sum();
+        lua.memory.addString(length);
+        ByteBuffer text = ByteBuffer.allocate(Math.toIntExact(length));
+        parts.forEach(part -> text.put(part.bytes(), 0, part.length()));
+        return LuaString.of(text.array());
     }
 
     // ---- memory

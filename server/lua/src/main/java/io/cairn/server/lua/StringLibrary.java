@@ -217,7 +217,7 @@ public final class StringLibrary {
         }
         boolean isAnchored = pattern.length() > 0 && pattern.at(0) == '^';
         Match match = new Match(lua, text, pattern);
-        TableLibrary.Joined joined = new TableLibrary.Joined(lua);
+        LuaBuffer joined = new LuaBuffer(lua);
         int count = 0;
         int at = 0;
         int copied = 0; // the text before this index has been appended
@@ -244,8 +244,7 @@ public final class StringLibrary {
         return new Object[] {joined.string(), (double) count};
     }
 
-    private static void add(
-            Lua lua, TableLibrary.Joined joined, Match match, Object with, LuaString text, int from, int to) {
+    private static void add(Lua lua, LuaBuffer joined, Match match, Object with, LuaString text, int from, int to) {
         Object value;
         if (with instanceof LuaTable table) {
             Object key = match.capture(0, from, to);
@@ -267,8 +266,7 @@ public final class StringLibrary {
         joined.add(string);
     }
 
-    private static void addText(
-            Lua lua, TableLibrary.Joined joined, Match match, @Nullable LuaString with, int from, int to) {
+    private static void addText(Lua lua, LuaBuffer joined, Match match, @Nullable LuaString with, int from, int to) {
         int length = with == null ? 0 : with.length();
         lua.work(length >> 4);
         int i = 0;

@@ -1,6 +1,5 @@
 package io.cairn.server.lua;
 
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -144,12 +143,12 @@ public final class StructLibrary {
     }
 
     private Object pack(@Nullable Object[] args) {
-        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        LuaBuffer out = new LuaBuffer(lua);
         int argument = 1;
         while (next()) {
             long gap = padding(out.size());
             for (long i = 0; i < gap; i++) {
-                out.write(0);
+                out.add(0);
             }
             if (isInteger()) {
                 write(out, Conversions.unsigned(number(args, ++argument)), (int) size);
@@ -158,7 +157,7 @@ public final class StructLibrary {
             } else if (option == 'f') {
                 write(out, Float.floatToRawIntBits((float) number(args, ++argument)), 4);
             } else if (option == 'x') {
-                out.write(0);
+                out.add(0);
             } else if (option == 'c' || option == 's') {
                 LuaString text = Arguments.string(lua, given(args, ++argument), argument);
                 if (size == 0) {
@@ -166,23 +165,21 @@ public final class StructLibrary {
                 } else if (size > text.length()) {
                     throw lua.badArgument(argument + 1, "string too short");
                 }
-                lua.copy(size);
-                lua.memory.take(size);
-                out.write(text.bytes(), 0, (int) size);
+                out.add(text.bytes(), 0, (int) size);
                 if (option == 's') {
-                    out.write(0);
+                    out.add(0);
                 }
             } else {
                 control();
             }
         }
-        return lua.string(out.toByteArray());
+        return out.string();
     }
 
-    private void write(ByteArrayOutputStream out, long value, int bytes) {
+    private void write(LuaBuffer out, long value, int bytes) {
         for (int i = 0; i < bytes; i++) {
             int byteIndex = isBigEndian ? bytes - 1 - i : i;
-            out.write(byteIndex < 8 ? (int) (value >>> (8 * byteIndex)) : 0);
+            out.add(byteIndex < 8 ? (int) (value >>> (8 * byteIndex)) : 0);
         }
     }
 

@@ -1,6 +1,5 @@
 package io.cairn.server.lua;
 
-import java.io.ByteArrayOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +32,7 @@ public final class TableLibrary {
         LuaTable table = Arguments.table(lua, args, 1);
         int from = Arguments.small(lua, args, 3, 1);
         int to = Arguments.optional(args, 4) == null ? table.length() : Arguments.small(lua, args, 4);
-        Joined joined = new Joined(lua);
+        LuaBuffer joined = new LuaBuffer(lua);
         for (long i = from; i <= to; i++) {
             lua.work(1);
             Object value = table.get((int) i);
@@ -224,42 +223,6 @@ public final class TableLibrary {
                 }
                 put(i, right, j, left);
             }
-        }
-    }
-
-    /** A string builder that accounts for its work and memory. */
-    static final class Joined {
-        private static final int CHECK_BYTES = 4096;
-
-        private final Lua lua;
-        private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        private int counted;
-
-        Joined(Lua lua) {
-            this.lua = lua;
-        }
-
-        void add(LuaString part) {
-            add(part.bytes(), 0, part.length());
-        }
-
-        void add(byte[] from, int start, int end) {
-            if (end - start > CHECK_BYTES || bytes.size() - counted > CHECK_BYTES) {
-                long more = (long) bytes.size() + end - start - counted;
-                lua.copy(more);
-                lua.memory.take(more);
-                counted = bytes.size() + end - start;
-            }
-            bytes.write(from, start, end - start);
-        }
-
-        void add(int ch) {
-            bytes.write(ch);
-        }
-
-        LuaString string() {
-            lua.memory.addString(bytes.size());
-            return LuaString.of(bytes.toByteArray());
         }
     }
 }
