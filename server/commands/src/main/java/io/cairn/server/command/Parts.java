@@ -25,23 +25,33 @@ public final class Parts {
 
     /** Adds an element. */
     public void add(Reply reply) {
+        add(reply, false);
+    }
+
+    /** Adds an element with the name of a key, group or consumer. Unlike a large value, its read has reserved nothing. */
+    public void addNamed(Reply reply) {
+        add(reply, true);
+    }
+
+    private void add(Reply reply, boolean isNamed) {
         size++;
         if (reservation != null) {
-            reserve(reservation, reply);
+            reserve(reservation, reply, isNamed);
             list.add(reply);
         }
     }
 
-    private static void reserve(HeapReservation reservation, Reply reply) {
-        if (reply instanceof Reply.Bulk bulk) {
-            reservation.add(bulk.to() - bulk.from());
+    private static void reserve(HeapReservation reservation, Reply reply, boolean isNamed) {
+        long bytes = reply instanceof Reply.Bulk bulk ? bulk.to() - bulk.from() : 0;
+        if (isNamed) {
+            reservation.addNew(bytes);
         } else {
-            reservation.add(0);
-            if (reply instanceof Reply.Array array) {
-                array.items().forEach(item -> reserve(reservation, item));
-            } else if (reply instanceof Reply.Pairs pairs) {
-                pairs.items().forEach(item -> reserve(reservation, item));
-            }
+            reservation.add(bytes);
+        }
+        if (reply instanceof Reply.Array array) {
+            array.items().forEach(item -> reserve(reservation, item, isNamed));
+        } else if (reply instanceof Reply.Pairs pairs) {
+            pairs.items().forEach(item -> reserve(reservation, item, isNamed));
         }
     }
 

@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -45,8 +44,9 @@ public final class Tracking implements Watches.Observer {
     private static final int KEY_BYTES = 300;
 
     /**
-     * Maximum number of invalidations waiting for a command of the client, which may run for a long time. The peak
-     * number of tracked keys is added, so that one write can name all of them.
+     * Maximum weight of the invalidations that wait for a command of the client, which may run for a long time. Each
+     * weighs 1, and one more for each {@link #KEY_BYTES} of its names. The peak weight of the tracked keys is added, so
+     * that one write can name all of them.
      */
     private static final int MAX_WAITING = 10_000;
 
@@ -98,9 +98,9 @@ public final class Tracking implements Watches.Observer {
     private final LongSupplier max;
     private final Map<DbKey, TrackedKey> keys = new ConcurrentHashMap<>();
     private final AtomicLong heapBytes = new AtomicLong();
-    private final AtomicInteger waiting = new AtomicInteger();
+    private final AtomicLong waiting = new AtomicLong();
     private final AtomicBoolean isNullQueued = new AtomicBoolean();
-    private volatile int peakKeys;
+    private volatile long peakWeight;
     private volatile Mode mode;
     private volatile boolean isBroken;
     private @Nullable Boolean caching; // the CLIENT CACHING setting for the next command
@@ -250,9 +250,9 @@ public final class Tracking implements Watches.Observer {
         byte[] key = named.bytes().array();
         TrackedKey noted = new TrackedKey(named);
         if (keys.putIfAbsent(named, noted) == null) {
-            heapBytes.addAndGet(KEY_BYTES + key.length);
-            if (keys.size() > peakKeys) {
-                peakKeys = keys.size();
+            long weight = heapBytes.addAndGet(KEY_BYTES + key.length) / KEY_BYTES;
+            if (weight > peakWeight) {
+                peakWeight = weight;
             }
             watches.add(named.db(), key, noted);
             if (!keys.containsKey(named)) { // another thread has enforced the limit before the watcher was added
@@ -314,9 +314,10 @@ public final class Tracking implements Watches.Observer {
      * being committed, it is also sent immediately.
      */
     private void invalidate(Reply stale, boolean isCommitted) {
-        boolean overflows = waiting.incrementAndGet() >= MAX_WAITING + peakKeys;
+        long weight = weight(stale);
+        boolean overflows = waiting.getAndAdd(weight) + 1 >= MAX_WAITING + peakWeight;
         if (overflows && isNullQueued.getAndSet(true)) {
-            waiting.decrementAndGet();
+            waiting.addAndGet(-weight);
             return; // a queued message invalidates everything
         }
         long id = mode.redirect();
@@ -326,7 +327,7 @@ public final class Tracking implements Watches.Observer {
         Reply told = overflows ? Reply.NULL : stale;
         Runnable message = redirected == null ? () -> broken(id) : () -> push(to, told);
         Runnable last = () -> {
-            waiting.decrementAndGet();
+            waiting.addAndGet(-weight);
             if (overflows) {
                 isNullQueued.set(false);
             }
@@ -337,6 +338,14 @@ public final class Tracking implements Watches.Observer {
         } else {
             to.wire().between(last);
         }
+    }
+
+    private static long weight(Reply stale) {
+        long bytes = 0;
+        for (Reply name : stale instanceof Reply.Array names ? names.items() : List.<Reply>of()) {
+            bytes += name instanceof Reply.Bulk bulk ? bulk.to() - bulk.from() : 0;
+        }
+        return 1 + bytes / KEY_BYTES;
     }
 
     private void broken(long redirect) {

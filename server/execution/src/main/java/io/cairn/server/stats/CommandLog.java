@@ -51,7 +51,7 @@ public final class CommandLog {
         List<byte[]> kept = new ArrayList<>();
         for (int i = 0; i < args.length && i < MAX_ARGS; i++) {
             boolean isLast = i == MAX_ARGS - 1 && args.length > MAX_ARGS;
-            kept.add(isLast ? text("... (" + (args.length - i) + " more arguments)") : clipped(args[i]));
+            kept.add(isLast ? text("... (" + (args.length - i) + " more arguments)") : clipped(args[i], MAX_ARG_BYTES));
         }
         String name = clientName.substring(0, Math.min(clientName.length(), MAX_NAME_CHARS));
         newestFirst.addFirst(new Entry(nextId++, nowMillis / 1000, taken, kept, address, name));
@@ -64,13 +64,14 @@ public final class CommandLog {
         }
     }
 
-    private static byte[] clipped(byte[] arg) {
-        if (arg.length <= MAX_ARG_BYTES) {
+    /** Returns an argument, or its first bytes with a note on the rest. */
+    static byte[] clipped(byte[] arg, int maxBytes) {
+        if (arg.length <= maxBytes) {
             return arg;
         }
-        byte[] more = text("... (" + (arg.length - MAX_ARG_BYTES) + " more bytes)");
-        byte[] clipped = Arrays.copyOf(arg, MAX_ARG_BYTES + more.length);
-        System.arraycopy(more, 0, clipped, MAX_ARG_BYTES, more.length);
+        byte[] more = text("... (" + (arg.length - maxBytes) + " more bytes)");
+        byte[] clipped = Arrays.copyOf(arg, maxBytes + more.length);
+        System.arraycopy(more, 0, clipped, maxBytes, more.length);
         return clipped;
     }
 

@@ -1,5 +1,6 @@
 package io.cairn.server.stats;
 
+import io.cairn.platform.heap.HeapLimit;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +19,9 @@ public final class HotKeySessions {
     /** The keys that a session keeps, for all its metrics together. */
     private static final int MAX_KEYS = 1 << 14;
 
-    private final HotKeys shared = new HotKeys(MAX_KEYS);
+    private static final long MAX_BYTES = HeapLimit.HOT_KEYS.bytes() / 2;
+
+    private final HotKeys shared = new HotKeys(MAX_KEYS, MAX_BYTES);
     private final Map<Long, HotKeys> byClient = new HashMap<>(); // guarded by this
     private volatile List<HotKeys> all = List.of(shared);
 
@@ -53,7 +56,7 @@ public final class HotKeySessions {
     /** Gives a client a private session unless it has one. Returns false if there are too many. */
     public synchronized boolean claim(long client) {
         if (!byClient.containsKey(client) && byClient.size() < MAX_PRIVATE) {
-            byClient.put(client, new HotKeys(MAX_KEYS / MAX_PRIVATE));
+            byClient.put(client, new HotKeys(MAX_KEYS / MAX_PRIVATE, MAX_BYTES / MAX_PRIVATE));
             publish();
         }
         return byClient.containsKey(client);

@@ -78,6 +78,7 @@ public final class HotKeys {
     }
 
     private final int maxKeys;
+    private final long maxBytes;
     private final Map<Metric, KeyTotals> keys = new EnumMap<>(Metric.class);
     private final Map<Metric, PrefixTree> prefixes = new EnumMap<>(Metric.class);
     private @Nullable Request request;
@@ -88,8 +89,9 @@ public final class HotKeys {
     private Sum sampled = Sum.ZERO;
     private volatile boolean isOn;
 
-    HotKeys(int maxKeys) {
+    HotKeys(int maxKeys, long maxBytes) {
         this.maxKeys = maxKeys;
+        this.maxBytes = maxBytes;
     }
 
     /** Whether tracking is active. Call {@link #add} only while it is. */
@@ -106,9 +108,9 @@ public final class HotKeys {
         reset();
         request = wanted;
         boolean hasPrefixes = !wanted.metrics().stream().allMatch(Metric::isOfRedis);
+        int tables = Math.max(2, wanted.metrics().size());
         for (Metric metric : wanted.metrics()) {
-            keys.put(
-                    metric, new KeyTotals(maxKeys / Math.max(2, wanted.metrics().size())));
+            keys.put(metric, new KeyTotals(maxKeys / tables, maxBytes / tables));
             if (hasPrefixes) {
                 prefixes.put(metric, new PrefixTree(PrefixTree.SEPARATORS, PrefixTree.DEPTH, MAX_PREFIXES));
             }

@@ -35,9 +35,7 @@ class TrackingTest {
         }
     }
 
-    /** Others change keys for as long as a command of the client's runs, which may be a script. */
-    @Test
-    void pendingMessagesAreBounded() {
+    private Tracking trackAllKeys() {
         ClientConnection connection = (ClientConnection) Proxy.newProxyInstance(
                 TrackingTest.class.getClassLoader(),
                 new Class<?>[] {ClientConnection.class},
@@ -46,7 +44,24 @@ class TrackingTest {
                 1, connection, "", "", 0, Account.unlimited("default"), new Cursors(new SplittableRandom(1)));
         session.protocol(3);
         Tracking.Mode all = new Tracking.Mode(true, false, false, false, 0, List.of(new byte[0]));
-        Tracking tracking = new Tracking(session, new Watches(), id -> null, () -> 0, all);
+        return new Tracking(session, new Watches(), id -> null, () -> 0, all);
+    }
+
+    @Test
+    void longNamesInPendingMessagesAreBounded() {
+        Tracking tracking = trackAllKeys();
+        for (int i = 0; i < 100; i++) {
+            tracking.modified(List.of(new byte[1_000_000]));
+        }
+        deliver();
+        assertEquals(4, told.size());
+        assertEquals(Reply.NULL, ((Reply.Push) told.get(3)).items().get(1), "everything is out of date");
+    }
+
+    /** Others change keys for as long as a command of the client's runs, which may be a script. */
+    @Test
+    void pendingMessagesAreBounded() {
+        Tracking tracking = trackAllKeys();
         for (int round = 0; round < 2; round++) {
             told.clear();
             for (int i = 0; i < 3 * MAX_COUNT; i++) {

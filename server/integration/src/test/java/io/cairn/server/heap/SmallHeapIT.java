@@ -17,8 +17,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -451,6 +453,69 @@ final class SmallHeapIT {
             client.call("DEL", "collected");
             awaitInfo(client, "lazyfreed_objects:1");
             awaitInfo(client, "lazyfree_pending_objects:0");
+        }
+        assertTrue(process.isAlive(), output());
+    }
+
+    @Test
+    @Tag("full")
+    void tracksSamplesAndDeletesKeysWhoseNamesExceedTheHeap() throws Exception {
+        SplittableRandom random = new SplittableRandom(1);
+        byte[] noise = new byte[45_000];
+        try (RemoteSubject client = new RemoteSubject(port)) {
+            assertEquals("+OK", client.call("HOTKEYS", "START", "METRICS", "2", "CPU", "NET"));
+            for (int i = 0; i < 1000; i++) {
+                random.nextBytes(noise);
+                String name = "{slot}" + Base64.getEncoder().encodeToString(noise);
+                assertEquals("+OK", client.call("SET", name, "v", "EX", "3600"));
+            }
+            assertTrue(client.call("HOTKEYS", "GET").toString().contains("more bytes)"));
+            assertTrue(client.call("SPACESAMPLE", "DURATION", "120").toString().contains("{slot}"));
+        }
+        kill();
+        start(List.of(), List.of("--cluster-enabled", "yes", "--cluster-port", Integer.toString(FreePort.find())));
+        try (RemoteSubject client = new RemoteSubject(port)) {
+            Await.await("the keys are converted", () -> client.call("DBSIZE").equals(1000L));
+            String slot = client.call("CLUSTER", "KEYSLOT", "slot").toString();
+            assertExceedsBudget(client.call("CLUSTER", "GETKEYSINSLOT", slot, "1000"));
+            String reply = client.call("CLUSTER", "FLUSHSLOT", slot).toString();
+            assertTrue(reply.contains("write batch too large"), reply);
+        }
+        assertTrue(process.isAlive(), output());
+    }
+
+    /** Each SST file has only a few of these keys, and RocksDB's listing of the files has two keys of each. */
+    @Test
+    @Tag("full")
+    void storesListsAndCompactsKeysWithTheLongestNames() throws Exception {
+        SplittableRandom random = new SplittableRandom(1);
+        byte[] name = new byte[1_000_000];
+        try (RemoteSubject client = new RemoteSubject(port)) {
+            for (int i = 0; i < 150; i++) {
+                random.nextBytes(name);
+                assertEquals("+OK", client.call("SET".getBytes(US_ASCII), name, new byte[1]));
+            }
+            assertExceedsBudget(client.call("KEYS", "*"));
+            assertExceedsBudget(client.call("SCAN", "0", "COUNT", "1000"));
+            client.call("COMPACT");
+            awaitInfo(client, "compact_in_progress:0");
+            assertEquals(150L, client.call("DBSIZE"));
+        }
+        assertTrue(process.isAlive(), output());
+    }
+
+    /** Whether a buffer that doubles exhausts the heap depends on its first size, so each has several. */
+    @Test
+    void refusesTextsThatGrowBeyondTheHeap() throws IOException {
+        try (RemoteSubject client = new RemoteSubject(port)) {
+            for (int length = 60_000; length < 120_000; length += 15_000) {
+                client.call("JSON.SET", "doc", "$", "[\"" + "x".repeat(length) + "\"]");
+                assertExceedsBudget(client.call("JSON.GET", "doc", "$[0" + ",0".repeat(1000) + "]"));
+                String script = "local t = {} for i = 1, 1000 do t[i] = i end"
+                        + " return #string.gsub(table.concat(t, 'y'), 'y', string.rep('x', " + length + "))";
+                String reply = client.call("EVAL", script, "0").toString();
+                assertTrue(reply.contains("MiB"), reply);
+            }
         }
         assertTrue(process.isAlive(), output());
     }

@@ -101,6 +101,8 @@ public enum HeapLimit {
     KEY_SAMPLE(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(4)),
     /** The oldest pending entries of the consumer groups that are read with CLAIM. */
     OLDEST_DELIVERIES(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(16)),
+    /** The keys of all sessions of HOTKEYS. */
+    HOT_KEYS(Kind.THRESHOLD, ofHeap(1, 32).atMostMib(16)),
     /** The long first and last keys of all SST files, from which their listings shorten them. A few listings exist. */
     FILE_KEYS(Kind.THRESHOLD, ofHeap(1, 64)),
     /** The table of key locks, which is part of the server itself. */

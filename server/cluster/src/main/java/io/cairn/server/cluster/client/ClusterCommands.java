@@ -264,7 +264,7 @@ public final class ClusterCommands {
         try (KeyWalk keys = KeyWalk.ofSlot(call.batch(), (int) slot)) {
             keys.seekToFirst();
             for (long left = max; left > 0 && keys.valid(); left--) {
-                found.add(Reply.bulk(keys.key()));
+                found.addNamed(Reply.bulk(keys.key()));
                 keys.next();
             }
         }

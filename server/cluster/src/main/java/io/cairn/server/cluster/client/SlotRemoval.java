@@ -7,6 +7,7 @@ import static io.cairn.server.command.Flag.WRITE;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -18,6 +19,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * CLUSTER FLUSHSLOT and TRIMSLOTS, which delete the keys of slots. Valkey and Redis propagate them verbatim; Cairn
@@ -106,20 +109,34 @@ public final class SlotRemoval {
     }
 
     private static void delete(Call call, int slot) {
-        List<byte[]> keys = new ArrayList<>();
-        try (KeyWalk walk = KeyWalk.ofSlot(call.batch(), slot)) {
-            for (walk.seekToFirst(); walk.valid(); walk.next()) {
-                keys.add(walk.key());
-            }
-        }
-        for (int from = 0; from < keys.size(); from += KEYS_LOGGED) {
-            List<byte[]> some = new ArrayList<>(keys.subList(from, Math.min(from + KEYS_LOGGED, keys.size())));
-            for (byte[] key : some) {
+        for (List<byte[]> keys = next(call, slot, null);
+                !keys.isEmpty();
+                keys = next(call, slot, keys.get(keys.size() - 1))) {
+            for (byte[] key : keys) {
                 call.batch().set(0, key, null);
                 call.notifyDeleted(key);
             }
-            some.add(0, DEL);
-            call.propagate(some.toArray(byte[][]::new));
+            call.propagate(Stream.concat(Stream.of(DEL), keys.stream()).toArray(byte[][]::new));
         }
+    }
+
+    /** Returns the keys for one command in the WAL. They are few, because only their deletion reserves heap. */
+    private static List<byte[]> next(Call call, int slot, byte @Nullable [] after) {
+        List<byte[]> keys = new ArrayList<>();
+        try (KeyWalk walk = KeyWalk.ofSlot(call.batch(), slot)) {
+            if (after == null) {
+                walk.seekToFirst();
+            } else {
+                walk.seekAfter(after);
+            }
+            for (long bytes = 0;
+                    walk.valid() && keys.size() < KEYS_LOGGED && bytes < LargeRows.THRESHOLD_BYTES;
+                    walk.next()) {
+                byte[] key = walk.key();
+                keys.add(key);
+                bytes += key.length;
+            }
+        }
+        return keys;
     }
 }

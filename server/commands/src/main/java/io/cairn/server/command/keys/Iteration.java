@@ -51,7 +51,7 @@ final class Iteration {
         KeyChanges.Visitor note = (key, row) -> {
             if ((glob.matchesAll() || glob.matches(key))
                     && changed.put(ByteBuffer.wrap(key), row != null && isAlive(batch, row)) == null) {
-                heap.add(key.length);
+                heap.addNew(key.length);
             }
         };
         try (KeyChanges changes = KeyChanges.follow(batch, call.db(), note);
@@ -59,7 +59,7 @@ final class Iteration {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 byte[] key = keys.key();
                 if ((glob.matchesAll() || glob.matches(key)) && isAlive(batch, keys.value())) {
-                    heap.add(key.length);
+                    heap.addNew(key.length);
                     found.add(key);
                 }
                 changes.drain();
@@ -106,7 +106,7 @@ final class Iteration {
             for (long left = caller == null ? Long.MAX_VALUE : step; left > 0 && keys.valid(); left--) {
                 last = keys.key();
                 if (scan.matches(batch, last, keys.value())) {
-                    found.add(Reply.bulk(last));
+                    found.addNamed(Reply.bulk(last));
                 }
                 keys.next();
             }

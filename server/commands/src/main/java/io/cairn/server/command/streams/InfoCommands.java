@@ -132,7 +132,7 @@ final class InfoCommands {
         Parts consumers = call.parts(0);
         addField(fields, "pending", Reply.array(pending.list()));
         addField(fields, "consumers", Reply.array(consumers.list()));
-        groups.add(new Reply.Pairs(fields));
+        groups.addNamed(new Reply.Pairs(fields));
         group.visitPending(StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
                     StreamCalls.id(entry.id()),
@@ -153,7 +153,7 @@ final class InfoCommands {
         addField(fields, "pel-count", Reply.integer(consumer.pending()));
         Parts pending = call.parts(0);
         addField(fields, "pending", Reply.array(pending.list()));
-        consumers.add(new Reply.Pairs(fields));
+        consumers.addNamed(new Reply.Pairs(fields));
         group.visitClaimed(consumer, StreamId.ZERO, StreamId.LAST, entry -> {
             pending.add(Reply.array(List.of(
                     StreamCalls.id(entry.id()),
@@ -174,7 +174,7 @@ final class InfoCommands {
             addField(fields, "last-delivered-id", StreamCalls.id(group.lastId()));
             addField(fields, "entries-read", orNull(group.entriesRead()));
             addField(fields, "lag", lag(stream.state(), group));
-            groups.add(new Reply.Pairs(fields));
+            groups.addNamed(new Reply.Pairs(fields));
         });
         return Reply.array(groups.list());
     }
@@ -194,7 +194,7 @@ final class InfoCommands {
             long inactive = call.batch().nowMillis() - consumer.activeMillis();
             boolean never = consumer.activeMillis() == StreamPart.Consumer.NEVER;
             addField(fields, "inactive", Reply.integer(never ? -1 : Math.max(0, inactive)));
-            consumers.add(new Reply.Pairs(fields));
+            consumers.addNamed(new Reply.Pairs(fields));
         });
         return Reply.array(consumers.list());
     }

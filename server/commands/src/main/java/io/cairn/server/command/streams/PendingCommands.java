@@ -120,7 +120,7 @@ final class PendingCommands {
         Parts consumers = call.parts(0);
         group.visitConsumers(consumer -> {
             if (consumer.pending() > 0) {
-                consumers.add(Reply.array(
+                consumers.addNamed(Reply.array(
                         List.of(Reply.bulk(consumer.name()), Reply.bulk(Numbers.bytes(consumer.pending())))));
             }
         });
@@ -148,7 +148,7 @@ final class PendingCommands {
         Predicate<PendingEntry> visitor = entry -> {
             long idle = now - entry.deliveredMillis();
             if (minIdle == 0 || entry.isNacked() || idle >= minIdle) {
-                found.add(Reply.array(List.of(
+                found.addNamed(Reply.array(List.of(
                         StreamCalls.id(entry.id()),
                         Reply.bulk(entry.consumer()),
                         Reply.integer(entry.isNacked() ? -1 : Math.max(0, idle)),

@@ -9,6 +9,8 @@ import static io.cairn.server.command.Flag.STALE;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.types.string.Strings;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
@@ -166,8 +168,12 @@ public final class DebugCommands {
             throw new CommandException("ERR value is out of range, must be positive");
         }
         String prefix = call.count() > 3 ? call.text(3) : "key";
-        for (long first = 0; first < count; first += KEYS_PER_COMMIT) {
-            populate(call, prefix, first, Math.min(count, first + KEYS_PER_COMMIT), (int) size);
+        long keyBytes = 1 + size + prefix.length();
+        call.batch().needs().requireHeap(keyBytes);
+        long step = Math.max(1, Math.min(KEYS_PER_COMMIT, LargeRows.THRESHOLD_BYTES / keyBytes));
+        for (long first = 0; first < count; first += step) {
+            populate(call, prefix, first, Math.min(count, first + step), (int) size);
+            CommittableBatch.of(call.batch()).context().admission().await(Writer.POOLED_CLIENT);
         }
         return Reply.OK;
     }

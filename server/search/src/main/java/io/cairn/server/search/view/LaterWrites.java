@@ -11,6 +11,7 @@ import java.util.Set;
 /** The keys that have been written since a view was opened. Beyond the first ones it keeps only hash codes, to bound its heap. */
 final class LaterWrites {
     private static final int MAX_EXACT_KEYS = 1024;
+    private static final int MAX_EXACT_KEY_BYTES = 256;
     private static final int HASH_BITS = 20;
 
     private final PendingWrites pending;
@@ -26,7 +27,7 @@ final class LaterWrites {
     /** Takes note of the new writes, which can then be garbage-collected. */
     void follow() {
         for (WriteChain next = last.next(); next != null; next = last.next()) {
-            if (keys.size() < MAX_EXACT_KEYS) {
+            if (keys.size() < MAX_EXACT_KEYS && next.key().length() <= MAX_EXACT_KEY_BYTES) {
                 keys.add(next.key());
             } else {
                 hashes.set(hash(next.key()));
