@@ -405,14 +405,15 @@ final class SmallHeapIT {
     /** The indexer has no client that could be refused, and would read the key again after a restart. */
     @Test
     @Tag("full")
-    void countsATextThatIsTooLargeToAnalyzeAsAnIndexingFailure() throws IOException {
+    void omitsATextThatIsTooLargeToAnalyzeButIndexesItsKey() throws IOException {
         try (RawClient client = new RawClient(port)) {
             client.call("FT.CREATE", "texts", "SCHEMA", "text", "TEXT");
             Await.awaitText("state=ready", () -> client.call("INFO", "search"));
             assertEquals(":1\r\n", client.call("HSET", "large", "text", distinctWords(400_000)));
             assertEquals(":1\r\n", client.call("HSET", "small", "text", distinctWords(50_000)));
             Await.awaitText("search_pending_keys:0\r\n", () -> client.call("INFO", "search"));
-            assertEquals("*2\r\n:1\r\n$5\r\nsmall\r\n", client.call("FT.SEARCH", "texts", "*", "NOCONTENT"));
+            assertEquals("*1\r\n:2\r\n", client.call("FT.SEARCH", "texts", "*", "LIMIT", "0", "0"));
+            assertTrue(client.call("FT.SEARCH", "texts", "abc", "NOCONTENT").contains("of the key large"));
             String info = client.call("FT.INFO", "texts");
             assertTrue(info.contains("The indexed values exceed"), info);
         }

@@ -781,9 +781,9 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                 critical(
                         found,
                         "index_incomplete",
-                        name + " lacks keys that are too large for the heap of this node: "
+                        name + " has keys with values that exceed a limit, so the queries that depend on them fail: "
                                 + index.number("unaffordable_keys") + ".",
-                        "Restart the node with a Java heap of at least 128 MB, or shorten the indexed values of those keys.");
+                        "FT.INFO names one key and the limit. Shorten its indexed values, or restart the node with a Java heap of more than 50 times their size if that is at most 16 MiB.");
             }
         });
     }
