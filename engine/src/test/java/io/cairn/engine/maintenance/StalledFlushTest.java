@@ -9,7 +9,6 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
@@ -55,7 +54,7 @@ final class StalledFlushTest {
                 TestClock.following(clock::get),
                 usual.newId(),
                 usual.limits());
-        engine = Engine.open(options, commands, SnapshotSource.NONE);
+        engine = Engine.open(options, commands);
         batch = new CommittableBatch(engine.context(), true);
         for (int i = 0; i < KEYS; i++) {
             commands.run(batch, clock.get(), 0, "SET", i + NAME, "v", "PXAT", "2000000");
