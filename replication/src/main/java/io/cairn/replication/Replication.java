@@ -117,8 +117,6 @@ public final class Replication {
         this.refusing = new RefusingReplicas(engine.clock());
         feeds.reportTo(leader);
         feeds.relayOffset(catchUp::primaryOffset);
-        engine.context().admission().typeCheck(type -> feeds.refusal(type, voter));
-        engine.context().admission().spillCheck(() -> feeds.spillRefusal(voter));
         engine.context()
                 .admission()
                 .throttleCheck(() -> throttle.isOn()
@@ -642,7 +640,6 @@ public final class Replication {
         node.refresh();
         leader.tick();
         watchApplyLag();
-        feeds.shareLargeWriters(voter);
         outage.sample(link, engine.offset(), engine.clock().monotonicMillis());
         TailFetch fetching = fetch;
         if (fetching != null) {

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   LOCK                 held by the running process
- *   CURRENT              one line: "cairn 1 gen-000007 primary" (format, current generation, its {@link Stage})
+ *   CURRENT              one line: "cairn 2 gen-000007 primary ft_index0" (format, generation, its {@link Stage}, newest type)
  *   LOADING              names a new generation that can be resumed, see {@link ResumeNote}
  *   gen-000007/store/    the RocksDB row store
  *   gen-000007/image     or the rows of the memory engine at a WAL offset, see {@link Image}
@@ -56,8 +56,8 @@ import org.slf4j.LoggerFactory;
  *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
  *
- * <p>From the first use of a module type on, CURRENT has format 2, and ends with the name of the newest such type. That
- * is never undone, because rollback points, the WAL or a replaced generation may still hold its values.
+ * <p>CURRENT names the newest data type of the release that wrote it, so that no release without that type opens the
+ * directory. Format 1 has no type. It is only read, and {@linkplain #upgradeCurrent replaced} at the start.
  *
  * <p>While the WAL has a {@link DialectHistory}, CURRENT has format 3, in which the history follows the type.
  *
@@ -73,8 +73,8 @@ import org.slf4j.LoggerFactory;
 public final class DataDirectory implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
     private static final String CURRENT = "CURRENT";
-    private static final String FORMAT = "cairn 1 ";
-    private static final String MODULE_FORMAT = "cairn 2 ";
+    private static final String UNTYPED_FORMAT = "cairn 1 ";
+    private static final String FORMAT = "cairn 2 ";
     private static final String DIALECT_FORMAT = "cairn 3 ";
     private static final String CHECKPOINTS = "checkpoints";
     private static final String GENERATION = "gen-";
@@ -124,7 +124,6 @@ public final class DataDirectory implements Closeable {
     private final Closeable lock;
     private volatile @Nullable FileStore fileSystem; // cached, since the lookup reads the whole mount table
 
-    private ValueType newestType = ValueType.BASELINE; // the newest that CURRENT has named; guarded by this
     private DialectHistory dialects = DialectHistory.NONE; // guarded by this
 
     private DataDirectory(Path root, Closeable lock) {
@@ -341,8 +340,7 @@ public final class DataDirectory implements Closeable {
                     + ": put it back, or move the directory away and resynchronize from another node. If the file is corrupt, "
                     + howToRestoreCurrent());
         }
-        ValueType type = namesType ? ValueType.ofModule(words[4]) : ValueType.BASELINE;
-        if (type == null) {
+        if (namesType && ValueType.ofModule(words[4]) == null) {
             throw new IOException("file " + file + " names the type " + words[4].replaceAll("[^ -~]", "?")
                     + ", which this version does not have: use the version of Cairn that wrote it. If there is none,"
                     + " the file is corrupt: " + howToRestoreCurrent());
@@ -355,7 +353,6 @@ public final class DataDirectory implements Closeable {
                             + " wrote it. If there is none, the file is corrupt: " + howToRestoreCurrent(),
                     e);
         }
-        newestType = newestType.max(type);
         return new Current(words[2], stage);
     }
 
@@ -387,18 +384,20 @@ public final class DataDirectory implements Closeable {
         if (current == null) {
             throw new IOException("file " + root.resolve(CURRENT) + " is missing");
         }
-        file(CURRENT).write(line(current.generation(), current.stage(), newestType, history));
+        file(CURRENT).write(line(current.generation(), current.stage(), history));
         dialects = history;
     }
 
-    /** Durably records in CURRENT that a type is about to be used. Returns the newest type that it names. */
-    synchronized ValueType recordType(ValueType type) throws IOException {
-        Current current = type.isNewerThan(newestType) ? current() : null;
-        if (current != null && type.isNewerThan(newestType)) {
-            file(CURRENT).write(line(current.generation(), current.stage(), type, dialects));
+    /** Rewrites a CURRENT of an earlier release in the form of this one. A full disk must not prevent a start. */
+    public synchronized void upgradeCurrent() throws IOException {
+        Current current = current();
+        if (current != null && !isCurrent(current.generation(), current.stage())) {
+            try {
+                file(CURRENT).write(line(current.generation(), current.stage(), dialects));
+            } catch (IOException e) {
+                LOG.warn("cannot rewrite the file CURRENT in the newest format; the next scrub will retry", e);
+            }
         }
-        newestType = newestType.max(type);
-        return newestType;
     }
 
     /** If there are several generations, the oldest was in use and the others were still being received. */
@@ -407,7 +406,7 @@ public final class DataDirectory implements Closeable {
         if (generations.isEmpty()) {
             return "the directory holds no data, so delete the file";
         }
-        return "write the line \"" + FORMAT + generations.get(0).getFileName()
+        return "write the line \"" + UNTYPED_FORMAT + generations.get(0).getFileName()
                 + " primary\" into it (replica, if the node was one), or move " + root + " away";
     }
 
@@ -421,25 +420,19 @@ public final class DataDirectory implements Closeable {
         if (stage != Stage.MAKING) {
             LocalFiles.sync(root.resolve(generation));
         }
-        file(CURRENT).write(line(generation, stage, newestType, history));
+        file(CURRENT).write(line(generation, stage, history));
         dialects = history;
     }
 
-    private static String line(String generation, Stage stage, ValueType newest, DialectHistory history) {
-        if (!history.isEmpty()) {
-            String type = newest.max(ValueType.JSON).typeName();
-            return DIALECT_FORMAT + generation + " " + stage.word() + " " + type + " " + history + "\n";
-        }
-        return newest == ValueType.BASELINE
-                ? FORMAT + generation + " " + stage.word() + "\n"
-                : MODULE_FORMAT + generation + " " + stage.word() + " " + newest.typeName() + "\n";
+    private static String line(String generation, Stage stage, DialectHistory history) {
+        String words = generation + " " + stage.word() + " " + ValueType.NEWEST.typeName();
+        return (history.isEmpty() ? FORMAT + words : DIALECT_FORMAT + words + " " + history) + "\n";
     }
 
     /** Returns whether CURRENT on the disk records this generation and stage. */
     synchronized boolean isCurrent(String generation, Stage stage) throws IOException {
         return LocalFiles.hasContent(
-                root.resolve(CURRENT),
-                line(generation, stage, newestType, dialects).getBytes(StandardCharsets.UTF_8));
+                root.resolve(CURRENT), line(generation, stage, dialects).getBytes(StandardCharsets.UTF_8));
     }
 
     /**
@@ -453,7 +446,7 @@ public final class DataDirectory implements Closeable {
         if (note != null) {
             note.writeTo(target);
         }
-        unlocked(target).file(CURRENT).write(line(generation, Stage.REPLICA, newestType, dialects));
+        unlocked(target).file(CURRENT).write(line(generation, Stage.REPLICA, dialects));
         LocalFiles.sync(root.resolve(REPLACED));
         LocalFiles.sync(root);
     }

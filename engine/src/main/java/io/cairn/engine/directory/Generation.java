@@ -9,7 +9,6 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
-import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.engine.keyspace.state.ValkeyIds;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.RowBatch;
@@ -136,7 +135,6 @@ public final class Generation implements Closeable {
             }
             AppliedState state = AppliedState.empty(identity, options.databases(), options.slots(), base, -1);
             RowBatch batch = store.newBatch();
-            state.storedIn(store);
             state.writeTo(batch, 0);
             store.write(batch);
             store.flush();
@@ -209,8 +207,7 @@ public final class Generation implements Closeable {
         if (!(keyspace.wal() instanceof Wal wal)) {
             return new Generation(name, keyspace, dataSet, null, image, null);
         }
-        keyspace.types(new TypeUsage(data.recordType(keyspace.state().newestType()), wal.end(), data::recordType));
-        keyspace.dialects(new DialectUsage(data.dialects(), wal::start, wal.end(), data::recordDialects));
+        keyspace.dialects(new DialectUsage(data.dialects(), wal::start, data::recordDialects));
         keyspace.divergence(new Divergence(
                 directory.resolve(Divergence.FILE), new ValkeyIds(directory.resolveSibling(ValkeyIds.FILE))));
         if (keyspace.store() instanceof DiskStore) {

@@ -78,7 +78,6 @@ public final class Loader implements EntrySink {
         this.versions = versions;
         this.onKey = onKey;
         this.onAccesses = onAccesses;
-        state.storedIn(store);
     }
 
     @Override
@@ -93,7 +92,6 @@ public final class Loader implements EntrySink {
 
     @Override
     public void module(int db, byte[] key, long expireAtMillis, ValueType type, ModuleValue value) throws IOException {
-        state.uses(type);
         put(db, key, DataTypes.module(type).load(value, expireAtMillis, this::newVersion, this::putRow));
     }
 
@@ -148,7 +146,7 @@ public final class Loader implements EntrySink {
 
     @Override
     public void index(IndexDefinition index) {
-        state.uses(ValueType.INDEX);
+        state.definesIndex();
         IndexDefinitions.load(batch, index);
         wrote(index.encode().length);
     }
@@ -197,7 +195,6 @@ public final class Loader implements EntrySink {
         if (fieldsDue != MetaRow.NO_EXPIRY) {
             batch.put(Family.EXPIRES, SystemRows.fieldsExpiry(fieldsDue, namespace, toKey), SystemRows.EMPTY);
         }
-        state.uses(MetaRow.encoding(row));
         state.loaded(toDb, toKey, due != MetaRow.NO_EXPIRY);
         wrote(row.length + toKey.length);
     }

@@ -496,9 +496,7 @@ public final class Staging implements Closeable {
         Generation generation = Generation.running(data, options, name, new Keyspace(opened, wal, stored), image);
         Wal log = wal;
         if (log != null) { // the dialects in CURRENT are those of the WAL that this one replaces
-            generation
-                    .keyspace()
-                    .dialects(new DialectUsage(DialectHistory.NONE, log::start, log.end(), data::recordDialects));
+            generation.keyspace().dialects(new DialectUsage(DialectHistory.NONE, log::start, data::recordDialects));
         }
         phase = Phase.PUBLISHED;
         return generation;
@@ -518,7 +516,6 @@ public final class Staging implements Closeable {
 
     private void publish(DataDirectory.Stage stage) throws IOException {
         Objects.requireNonNull(store, "the rows are not open").flush();
-        data.recordType(state().newestType());
         createWal();
         closeFiles();
         phase = Phase.PUBLISHED;

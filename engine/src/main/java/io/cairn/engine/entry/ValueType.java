@@ -20,26 +20,11 @@ public enum ValueType {
     JSON("ReJSON-RL", 6, "ReJSON", "json."),
     BLOOM("MBbloom--", 7, "bf", "bf."),
 
-    /**
-     * The definitions of search indexes. No key has this type, but like a module type it must be kept from the
-     * releases that lack it.
-     */
-    INDEX("ft_index0", 8, "search", "ft."),
-
-    /**
-     * The definitions with vectors other than FLOAT32. Release 1.2 keeps them but cannot search them, so this type is
-     * only announced by replicas, and never recorded in a file.
-     */
-    TYPED_VECTORS("ft_vectors", 9, "search", "ft.");
+    /** The definitions of search indexes, which no key has. */
+    INDEX("ft_index0", 8, "search", "ft.");
 
     /** The RDB type of all values that are transferred as a {@link ModuleValue}. */
     public static final int RDB_MODULE = 7;
-
-    /**
-     * The last type that every release supports. A release that supports a type supports all earlier ones, so the newest
-     * type in a data directory or a replication stream says which releases can read it.
-     */
-    public static final ValueType BASELINE = STREAM;
 
     private static final ValueType[] BY_CODE = values();
 
@@ -47,7 +32,7 @@ public enum ValueType {
     public static final ValueType NEWEST = BY_CODE[BY_CODE.length - 1];
 
     private static final List<ValueType> MODULES =
-            ofKeys().stream().filter(type -> type.isNewerThan(BASELINE)).toList();
+            ofKeys().stream().filter(type -> type.rdbType == RDB_MODULE).toList();
 
     private final String typeName;
     private final int code;
@@ -102,24 +87,9 @@ public enum ValueType {
         return module;
     }
 
-    /** Returns the prefix of a module type's commands in lower case, or an empty string for a built-in type. */
-    String commandPrefix() {
-        return commandPrefix;
-    }
-
-    /** Returns whether this type was added after another. */
-    public boolean isNewerThan(ValueType other) {
-        return code > other.code;
-    }
-
-    /** Returns the later of this type and another. */
-    public ValueType max(ValueType other) {
-        return other.isNewerThan(this) ? other : this;
-    }
-
     /** Returns the types that a key can have. */
     public static List<ValueType> ofKeys() {
-        return Arrays.stream(BY_CODE).filter(INDEX::isNewerThan).toList();
+        return Arrays.stream(BY_CODE).filter(type -> type != INDEX).toList();
     }
 
     /** Returns the module types that a key can have. */
@@ -133,6 +103,25 @@ public enum ValueType {
             throw new IllegalArgumentException("no value type has code " + code);
         }
         return BY_CODE[code];
+    }
+
+    /** Returns the module type to which a command belongs, or null. The first five bytes of its name suffice. */
+    public static @Nullable ValueType ofCommand(byte[] name) {
+        for (ValueType type : BY_CODE) {
+            if (type.rdbType == RDB_MODULE && startsWith(name, type.commandPrefix)) {
+                return type;
+            }
+        }
+        return startsWith(name, "_ft.") ? INDEX : null; // the forms that Redis 8 replicates
+    }
+
+    private static boolean startsWith(byte[] name, String lowerCase) {
+        int matched = 0;
+        while (matched < Math.min(name.length, lowerCase.length())
+                && (name[matched] | 0x20) == (lowerCase.charAt(matched) | 0x20)) {
+            matched++;
+        }
+        return matched == lowerCase.length();
     }
 
     /** Returns the module type of that name, or null if Cairn does not support it. */

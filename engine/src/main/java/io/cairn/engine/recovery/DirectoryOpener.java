@@ -92,6 +92,7 @@ public final class DirectoryOpener {
             generation = inSlots(generation);
             context.keyspace(generation.keyspace());
             data.deleteLeftovers(generation.name());
+            data.upgradeCurrent();
             LOG.info(
                     "recovery completed generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",
                     generation.name(),

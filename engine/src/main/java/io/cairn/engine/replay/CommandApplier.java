@@ -501,7 +501,7 @@ public final class CommandApplier {
         } else if (!batch.context().primary()) {
             batch.needs().limitUnit(UnitHeap.MAX_BYTES, unitBytes, onChanges);
         }
-        batch.allowSpill(false); // before old rows load keys, since only a unit that finds the batch empty may spill
+        batch.allowSpill(); // before old rows load keys, since only a unit that finds the batch empty may spill
     }
 
     private void executeCommands(long end, CommittableBatch.Mark ofUnit, boolean hasOldRows) {

@@ -1,6 +1,5 @@
 package io.cairn.engine.replay;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.hint.OldRowBlock;
@@ -31,7 +30,6 @@ public final class ReplicaWalWriter {
 
     private @Nullable Keyspace partsOf;
     private DialectHistory source = DialectHistory.NONE;
-    private ValueType newestType = ValueType.BASELINE;
     private boolean isAmbiguous;
     private Applier.@Nullable Appended unapplied; // a small record for which the applier has not been woken
 
@@ -53,7 +51,6 @@ public final class ReplicaWalWriter {
 
     /** Takes what a scanner has found about the commands of the next record. */
     public void describe(UnitScanner scanner) {
-        newestType = scanner.takeNewestType();
         isAmbiguous = scanner.takeIsAmbiguous();
     }
 
@@ -73,7 +70,7 @@ public final class ReplicaWalWriter {
             Keyspace keyspace = current();
             long from = keyspace.end();
             long millis = context.clock().wallMillis();
-            log(keyspace, () -> keyspace.appender().receive(units, newestType, dbAfter, millis));
+            log(keyspace, () -> keyspace.appender().receive(units, dbAfter, millis));
             unapplied = copy == null ? null : new Applier.Appended(keyspace, from, copy, millis);
         });
         logged.run();
@@ -103,7 +100,7 @@ public final class ReplicaWalWriter {
     }
 
     private void log(Keyspace keyspace, Runnable append) {
-        keyspace.dialects().receive(source, isAmbiguous, keyspace::end, append);
+        keyspace.dialects().receive(source, isAmbiguous, keyspace.end(), append);
     }
 
     /** Has the appended records applied: a single small one on this thread if possible, and others by the applier thread. */
@@ -133,7 +130,7 @@ public final class ReplicaWalWriter {
         context.shared(() -> {
             Keyspace keyspace = keyspaceForParts();
             long millis = context.clock().wallMillis();
-            log(keyspace, () -> keyspace.appender().completeParts(newestType, dbAfter, millis));
+            log(keyspace, () -> keyspace.appender().completeParts(dbAfter, millis));
         });
         partsOf = null;
         logged.run();

@@ -1,7 +1,6 @@
 package io.cairn.engine.replay;
 
 import io.cairn.engine.entry.JsonDialect;
-import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -16,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class UnitScanner {
-    /** More than the longest control command and any database index, and enough for {@link RequiredType#of}. */
+    /** More than the longest control command and any database index, and enough for {@link ValueType#ofCommand}. */
     private static final int WORD_BYTES = 11;
 
     private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES, UnitScanner::keptBytes);
@@ -24,8 +23,6 @@ public final class UnitScanner {
     private final StreamState stream;
     private int unitDb;
     private int unitEnd;
-    private ValueType unitType = ValueType.BASELINE;
-    private ValueType completedType = ValueType.BASELINE;
     private boolean isUnitAmbiguous;
     private boolean isCompletedAmbiguous;
 
@@ -37,7 +34,7 @@ public final class UnitScanner {
     }
 
     private static IntUnaryOperator keptBytes(byte[] name) {
-        return RequiredType.of(name) == ValueType.JSON
+        return ValueType.ofCommand(name) == ValueType.JSON
                 ? index -> JsonDialect.isReadAtLength(name, index) ? JsonDialect.ARGUMENT_BYTES : WORD_BYTES
                 : index -> WORD_BYTES;
     }
@@ -52,15 +49,11 @@ public final class UnitScanner {
         unitEnd = -1;
         for (byte[][] args = next(buffer); args != null; args = next(buffer)) {
             if (stream.advance(args) == ControlCommand.OTHER) {
-                ValueType type = RequiredType.of(args);
-                unitType = unitType.max(type);
-                isUnitAmbiguous |= type == ValueType.JSON && JsonDialect.mayAffect(args);
+                isUnitAmbiguous |= ValueType.ofCommand(args[0]) == ValueType.JSON && JsonDialect.mayAffect(args);
             }
             if (!stream.isWithinUnit()) {
                 unitEnd = buffer.position();
                 unitDb = stream.db();
-                completedType = completedType.max(unitType);
-                unitType = ValueType.BASELINE;
                 isCompletedAmbiguous |= isUnitAmbiguous;
                 isUnitAmbiguous = false;
             }
@@ -86,13 +79,6 @@ public final class UnitScanner {
     /** Returns the buffer position after the last unit that the last scan completed, or -1 if it completed none. */
     public int unitEnd() {
         return unitEnd;
-    }
-
-    /** Returns the newest type that is required by the units that were completed since the last call. */
-    public ValueType takeNewestType() {
-        ValueType newest = completedType;
-        completedType = ValueType.BASELINE;
-        return newest;
     }
 
     /** Returns whether the JSON dialect may affect the units that were completed since the last call. */

@@ -9,11 +9,6 @@ public interface RowSink {
     /** Creates an empty batch for this sink. */
     RowBatch newBatch();
 
-    /** Whether long meta rows are stored as {@link SplitRow} describes. */
-    default boolean splitsRows() {
-        return false;
-    }
-
     /** Writes the batch's changes. */
     void write(RowBatch batch);
 }

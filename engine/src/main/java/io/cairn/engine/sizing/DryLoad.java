@@ -143,11 +143,6 @@ public final class DryLoad {
         }
 
         @Override
-        public boolean splitsRows() {
-            return true;
-        }
-
-        @Override
         public void write(RowBatch batch) {}
 
         @Override

@@ -41,7 +41,7 @@ public final class DataTypes {
             case STREAM -> StreamType.INSTANCE;
             case JSON -> JsonType.INSTANCE;
             case BLOOM -> BloomType.INSTANCE;
-            case INDEX, TYPED_VECTORS -> throw new IllegalArgumentException("no key has the type " + type.typeName());
+            case INDEX -> throw new IllegalArgumentException("no key has the type " + type.typeName());
         };
     }
 

@@ -93,6 +93,7 @@ public final class IndexDefinitions {
 
     /** Stores a definition, replacing any of the same name. */
     public static void put(CommandBatch batch, IndexDefinition index) {
+        batch.indexDefined();
         batch.rows().put(Family.SYSTEM, key(index.name()), index.encode());
     }
 

@@ -1,24 +1,15 @@
 package io.cairn.replication.peer;
 
-import io.cairn.engine.entry.ValueType;
-
 /**
- * Cairn-specific capabilities that a replica announces with {@code REPLCONF capa}. Redis ignores unknown capabilities.
+ * What a Cairn replica announces about its configuration, role and state with {@code REPLCONF capa}, which Redis ignores.
+ * What depends only on its release follows from its {@link Protocol} number.
  *
  * <p><i>Immutable.</i>
  */
 public final class Capabilities {
-    /** The replica can load hashes with field expiration, and streams with idempotent producer state. */
-    public static final String FIELD_EXPIRY = "field-expiry";
+    /** The prefix of the capability with the {@link Protocol} number. */
+    public static final String PROTOCOL = "protocol=";
 
-    /** The replica can also load streams with nacked entries. */
-    public static final String NACKED_ENTRIES = "nacked-entries";
-
-    /**
-     * The replica accepts former ids after {@code +CONTINUE id}, each as {@code id:end}: those that are valid at or
-     * after its position. The primary answers this capability itself with {@code +OK id} followed by all former ids.
-     */
-    public static final String FORMER_IDS = "former-ids";
 
     /**
      * The prefix of a capability that names an additional replication id under which the replica's position is valid.
@@ -46,46 +37,23 @@ public final class Capabilities {
      */
     public static final String SNAPSHOT_CHUNKS = "snapshot-chunks";
 
-    /** The replica accepts chunks in which the keys that have rows are last, and not ordered by name. */
-    public static final String VERSION_ORDER = "version-order";
-
     /**
      * The prefix of a capability with the replica's {@link io.cairn.engine.directory.StoreProfile}. The replica prefers
-     * chunks with the files of the checkpoint. It counts only together with {@link #VERSION_ORDER}.
+     * chunks with the files of the checkpoint.
      */
     public static final String SNAPSHOT_FILES = "snapshot-files:";
-
-    /**
-     * The replica accepts {@link SideMessage#PROBE} in the stream, and echoes its number with {@code REPLCONF PROBED}
-     * while it acknowledges the primary.
-     */
-    public static final String READ_PROBES = "read-probes";
-
-    /**
-     * The prefix of a capability with the code of the newest data type that the replica supports. A replica without it
-     * supports no module type.
-     */
-    public static final String TYPES = "types:";
-
-    /**
-     * The replica executes JSON commands in the dialects of the stream. The primary ends its reply to {@link #FORMER_IDS}
-     * with this word and its {@link io.cairn.engine.keyspace.state.DialectHistory}.
-     */
-    public static final String JSON_DIALECTS = "json-dialects=";
 
     /**
      * The replica sends {@code REPLCONF HEARTBEAT token TIMEOUT millis} at least once per second while it receives the
      * stream, and gives up the connection after that timeout. A primary that supports this answers the capability with
      * {@code +HEARTBEAT offset}, and each heartbeat with the message {@code +HEARTBEAT token offset} in the stream. The
-     * offset includes all writes that the primary has, or knows of if it is a replica itself.
+     * offset includes all writes that the primary has, or knows of if it is a replica itself. Such a replica also accepts
+     * {@link SideMessage#HINTS}.
      */
     public static final String HEARTBEATS = "heartbeats";
 
     /** The start of the answers to {@link #HEARTBEATS} and to a heartbeat. */
     public static final String HEARTBEAT = "HEARTBEAT ";
-
-    /** The replica accepts {@link SideMessage#HINTS} in the stream. It counts only together with {@link #HEARTBEATS}. */
-    public static final String REPLAY_HINTS = "replay-hints";
 
     /** The replica wants {@link SideMessage#ROWS} while it lags. It counts only together with {@link #HEARTBEATS}. */
     public static final String OLD_ROWS = "old-rows";
@@ -108,18 +76,6 @@ public final class Capabilities {
     /** The reply to the PSYNC of such a replica, if it may not read the document. */
     public static final String NOT_A_MEMBER = "-NOMASTERLINK The replica is not a member of this group";
 
-    /**
-     * The replica applies writes whose rows exceed its heap. While one of its own replicas does not, it adds
-     * {@code SMALL-WRITES 1} to its acknowledgements. A {@link #MESSAGE} of this name lists the members that apply them.
-     */
-    public static final String LARGE_WRITES = "large-writes";
-
-    /**
-     * The replica wants the primary's {@link io.cairn.engine.directory.DataSetId}. If that is known, the primary appends this
-     * word and the ID to its reply to {@link #FORMER_IDS}, after the {@link #JSON_DIALECTS}.
-     */
-    public static final String DATA_SET = "data-set=";
-
     /** The replica is about to disconnect, because following this primary would replace its data. */
     public static final String REFUSES = "refuses-data-set";
 
@@ -128,8 +84,8 @@ public final class Capabilities {
 
     private Capabilities() {}
 
-    /** Returns the newest of this release's types that another node supports, given the code that it has announced. */
-    public static ValueType newestType(long code) {
-        return ValueType.of((int) Math.max(ValueType.BASELINE.code(), Math.min(code, ValueType.NEWEST.code())));
+    /** Returns the number that follows {@link #PROTOCOL} in a word, or 0 for any other word. */
+    static int protocolIn(String word) {
+        return word.matches(PROTOCOL + "[0-9]{1,3}") ? Integer.parseInt(word.substring(PROTOCOL.length())) : 0;
     }
 }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * The line with which a primary announces a snapshot in chunks, in place of the snapshot's length.
  *
  * <pre>
- *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason [ ' versions' [ ' ' obstacle ] | ' files' ]
+ *   '$CHUNKS:' token ' ' streamDb ' ' rows ' ' ( 'slots' | 'databases' ) ' ' reason ( ' versions' [ ' ' obstacle ] | ' files' )
  * </pre>
  *
  * <p><i>Immutable.</i>
@@ -33,9 +33,7 @@ public record ChunkedSnapshot(
         @Nullable String obstacle) {
     /** What chunks contain. */
     public enum Content {
-        /** RDB data in key order. The line does not name it, so that all releases can parse it. */
-        KEYS,
-        /** RDB data that may end in version order; see {@link Capabilities#VERSION_ORDER}. */
+        /** RDB data, in which the keys that have rows are last and not ordered by name. */
         VERSIONS,
         /** The files of the checkpoint; see {@link Capabilities#SNAPSHOT_FILES}. */
         FILES
@@ -51,7 +49,7 @@ public record ChunkedSnapshot(
             Pattern.quote(PREFIX) + "([0-9a-z]{1,64}) (-1|[0-9]{1,5}) ([0-9]{1,18}) (slots|databases) ([a-z_]{1,64})"
                     + "(?: (versions|files)(?: ([a-z_-]{1,64}))?)?");
 
-    /** Parses the line, without its terminator. */
+    /** Parses the line, without its terminator. In the resume notes of releases up to 1.3, it ends after the reason. */
     public static ChunkedSnapshot parse(String line) throws IOException {
         Matcher parts = LINE.matcher(line);
         if (!parts.matches()) {
@@ -63,9 +61,7 @@ public record ChunkedSnapshot(
                 Long.parseLong(parts.group(3)),
                 parts.group(4).equals("slots"),
                 parts.group(5),
-                parts.group(6) == null
-                        ? Content.KEYS
-                        : Content.valueOf(parts.group(6).toUpperCase(Locale.ROOT)),
+                "files".equals(parts.group(6)) ? Content.FILES : Content.VERSIONS,
                 parts.group(7));
     }
 
@@ -77,7 +73,7 @@ public record ChunkedSnapshot(
     /** Returns the line without its terminator. */
     public String encode() {
         return PREFIX + token + " " + streamDb + " " + rows + (hasSlots ? " slots " : " databases ") + reason
-                + (content == Content.KEYS ? "" : " " + content.name().toLowerCase(Locale.ROOT))
+                + " " + content.name().toLowerCase(Locale.ROOT)
                 + (obstacle == null ? "" : " " + obstacle);
     }
 }

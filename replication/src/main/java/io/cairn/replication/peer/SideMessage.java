@@ -2,7 +2,7 @@ package io.cairn.replication.peer;
 
 /**
  * The messages that a primary inserts between two records of the replication stream. They are not part of the WAL and do
- * not count towards the offset. A replica receives only those whose {@linkplain Capabilities capability} it announces.
+ * not count towards the offset. A replica receives only those that its {@link Protocol} and {@link Capabilities} include.
  *
  * <pre>
  *   message := '+' prefix text CRLF

@@ -1,7 +1,5 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.entry.ValueType;
-import io.cairn.replication.peer.Capabilities;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
@@ -16,32 +14,20 @@ import java.util.Locale;
  * @param isCorrupt whether it has a corrupt data file
  * @param canLead false if it reports that its storage would not take the writes of a primary
  * @param isBehind whether it reports that it has too much left to receive to succeed the primary
- * @param newestType the newest type that all replicas chained to it support
- * @param needsSmallWrites whether a replica chained to it cannot apply a write that exceeds its heap
  */
 public record Acknowledgement(
-        long applied,
-        long synced,
-        long received,
-        boolean isCorrupt,
-        boolean canLead,
-        boolean isBehind,
-        ValueType newestType,
-        boolean needsSmallWrites) {
+        long applied, long synced, long received, boolean isCorrupt, boolean canLead, boolean isBehind) {
     private static final int OFFSET_AT = 2;
 
     /** Parses the arguments of the command, of which there are at least three. */
     public static Acknowledgement parse(byte[][] args) {
-        long types = option(args, "types");
         return new Acknowledgement(
                 number(args[OFFSET_AT]),
                 option(args, "fack"),
                 option(args, "received"),
                 option(args, "corrupt") == 1,
                 option(args, "unwritable") != 1,
-                option(args, "behind") == 1,
-                types < 0 ? ValueType.NEWEST : Capabilities.newestType(types),
-                option(args, "small-writes") == 1);
+                option(args, "behind") == 1);
     }
 
     private static long option(byte[][] args, String name) {

@@ -3,7 +3,6 @@ package io.cairn.replication.primary;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.SortQuota;
-import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.ChunkedSnapshot;
 import java.io.IOException;
 import java.util.Objects;
@@ -28,9 +27,6 @@ record ChunkPlan(
      */
     static ChunkPlan choose(Engine engine, Checkpoint checkpoint, ReplicaHello hello, boolean hasReadFailed)
             throws IOException {
-        if (!acceptsVersions(hello)) {
-            return new ChunkPlan(ChunkedSnapshot.Content.KEYS, null, null, null);
-        }
         String profile = hello.storeProfile();
         String obstacle = profile == null ? null : obstacleToFiles(engine, checkpoint, profile, hasReadFailed);
         return profile != null && obstacle == null
@@ -60,17 +56,9 @@ record ChunkPlan(
         return checkpoint.state().imports().lost().isEmpty() ? null : "lost_slots";
     }
 
-    private static boolean acceptsVersions(ReplicaHello hello) {
-        return hello.capabilities().contains(Capabilities.VERSION_ORDER);
-    }
-
     /** Whether a replica that has connected again still accepts the content. */
     boolean suits(ReplicaHello hello) {
-        return switch (content) {
-            case KEYS -> true;
-            case VERSIONS -> acceptsVersions(hello);
-            case FILES -> Objects.equals(profile, hello.storeProfile());
-        };
+        return content != ChunkedSnapshot.Content.FILES || Objects.equals(profile, hello.storeProfile());
     }
 
     /** Whether the disk has the temporary space that resuming needs. */

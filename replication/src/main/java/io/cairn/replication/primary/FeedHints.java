@@ -2,14 +2,13 @@ package io.cairn.replication.primary;
 
 import io.cairn.engine.keyspace.hint.BlockLog;
 import io.cairn.engine.keyspace.hint.HintBlock;
-import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SideMessage;
 import java.util.Base64;
 import java.util.function.IntConsumer;
 
 /**
- * Sends {@linkplain Capabilities#REPLAY_HINTS replay hints} to one replica. Each block follows its commands, so it delays
+ * Sends {@linkplain SideMessage#HINTS replay hints} to one replica. Each block follows its commands, so it delays
  * none of them, and reaches a replica in time whenever that has a backlog to apply.
  *
  * <p><i>Confined to the connection's thread.</i>

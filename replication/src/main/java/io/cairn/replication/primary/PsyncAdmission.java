@@ -1,11 +1,13 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Greeting;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.snapshot.chunk.ChunkPosition;
@@ -104,8 +106,10 @@ public final class PsyncAdmission {
             return null;
         }
         feeds.watch(wal);
-        TypeUsage types = engine.keyspace().types();
         ReplicaFeed feed = new ReplicaFeed(feeds, peer, hello, wal, engine.keyspace(), clock.monotonicMillis());
+        if (refusesProtocol(feed)) {
+            return null;
+        }
         WalIdentity identity = engine.identity();
         List<String> ids = new ArrayList<>(List.of(id == null ? "?" : id));
         if (!ids.contains("?")) {
@@ -113,14 +117,6 @@ public final class PsyncAdmission {
         }
         Resync resync =
                 Resync.decide(ids, offset, identity, wal.start(), feed.limit()).unlessCorrupt(wal.intactFrom());
-        if (resync.partial()
-                && !hello.isFetching()
-                && (types.newestAfter(resync.position()).isNewerThan(hello.newestType())
-                        || (hello.needsSmallWrites()
-                                && engine.keyspace().spilledWrites().end() > resync.position())
-                        || !feed.dialectSupport.mayContinue(feeds.dialects(), resync.position()))) {
-            resync = new Resync(false, -1, Resync.Reason.UNSUPPORTED_TYPE);
-        }
         String retryReason = reasonToWithhold(hello, resync, offset);
         if (retryReason == null && !resync.partial()) {
             retryReason = reasonToWait(resync, feed, wal);
@@ -140,7 +136,6 @@ public final class PsyncAdmission {
         if (!hello.rdbOnly()) {
             engine.context().followed();
         }
-        feeds.typeSupport().connected(feed.name(), hello, types.newest());
         if (!feeds.add(feed)) {
             feed.drop("this node is shutting down");
             return null;
@@ -160,8 +155,21 @@ public final class PsyncAdmission {
         return feed;
     }
 
+    /** A client that wants only a snapshot needs no protocol. Every release logs this kind of error, and then retries. */
+    private boolean refusesProtocol(ReplicaFeed feed) {
+        ReplicaHello hello = feed.hello();
+        String refusal = hello.isCairn() && !hello.rdbOnly()
+                ? Protocol.refusal("replica " + feed.name(), hello.protocol())
+                : null;
+        if (refusal != null) {
+            LOG.warn("refusing a replica reason=\"{}\"", refusal);
+            feed.peer().send("-NOMASTERLINK " + refusal + "\r\n");
+        }
+        return refusal != null;
+    }
+
     private boolean sendsChunks(ReplicaHello hello, boolean isPsync) {
-        return hello.loadsChunks()
+        return hello.chunks() != null
                 && isPsync
                 && settings.get().diskless()
                 && !hello.rdbOnly()
@@ -208,7 +216,8 @@ public final class PsyncAdmission {
                     quorumHello,
                     feed.peer(),
                     wal,
-                    feed.hello().readProbes() ? engine.context().committed().probes() : null));
+                    engine.context().committed().probes(),
+                    feed.hello().accepts(UnnumberedProtocol.WANTS_MEMBERS)));
         }
         return phase == Leader.Phase.LEADING || phase == Leader.Phase.STOPPED;
     }
@@ -291,12 +300,17 @@ public final class PsyncAdmission {
         if (!hello.psync2()) {
             return "+CONTINUE\r\n";
         }
-        return "+CONTINUE " + (hello.formerIds() ? ids(identity, position) : identity.id()) + "\r\n";
+        return "+CONTINUE " + (hello.isIntroduced() ? ids(identity, position) : identity.id()) + "\r\n";
     }
 
-    /** This node's ids in handshake format: the current id, then each former id as {@code id:end}. */
-    public String ids() {
-        return ids(engine.identity(), engine.wal().start());
+    /** Returns the reply to the introduction of a Cairn replica. */
+    public Greeting greeting(ReplicaHello hello) {
+        Greeting own = new Greeting(
+                ids(engine.identity(), engine.wal().start()),
+                feeds.dialects().history().toString(),
+                Protocol.CURRENT,
+                engine.dataSet());
+        return UnnumberedProtocol.readableBy(hello.protocol(), own);
     }
 
     private static String ids(WalIdentity identity, long from) {

@@ -1,17 +1,14 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.directory.Checkpoint;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SpilledWrites;
-import io.cairn.engine.keyspace.state.TypeUsage;
 import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SharedDocument;
-import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.QuorumHello;
@@ -69,12 +66,7 @@ public final class ReplicaFeed {
     private final PeerChannel peer;
     private final ReplicaHello hello;
     private final Wal wal;
-    private final TypeUsage types;
-    final DialectSupport dialectSupport;
-    private final ValueType newestType; // that the replica itself supports
-    private volatile ValueType newestChainedType = ValueType.NEWEST; // that its own replicas support
-    private volatile boolean chainNeedsSmallWrites;
-    private volatile String sharedLargeWriters = "";
+    private final @Nullable String toldDialects;
     private volatile boolean isSentModuleValues; // in the snapshot
     private volatile @Nullable FeedQuorum quorum;
     private final AtomicBoolean wakePending = new AtomicBoolean();
@@ -119,11 +111,9 @@ public final class ReplicaFeed {
         this.peer = peer;
         this.hello = hello;
         this.wal = wal;
-        this.types = keyspace.types();
         this.spilledWrites = keyspace.spilledWrites();
-        this.hintLog = hello.replayHints() ? keyspace.hints() : null;
+        this.hintLog = hello.isCairn() && hello.heartbeats() ? keyspace.hints() : null;
         this.boundaries = new RecordBoundaries(wal, this::limit);
-        this.dialectSupport = new DialectSupport(hello);
         this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
         this.messages = new FeedMessages(peer, boundaries);
         SharedDocument shared = feeds.messages().document();
@@ -131,7 +121,7 @@ public final class ReplicaFeed {
         this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
                 ? new FeedDocument(shared, member.report().node(), peer, this::limit)
                 : null;
-        this.newestType = hello.newestType();
+        this.toldDialects = hello.toldDialects();
         this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
         this.startedMillis = nowMillis;
@@ -161,7 +151,7 @@ public final class ReplicaFeed {
         return synced >= offset;
     }
 
-    /** The end of the replica's WAL, or -1 if it does not report that. Earlier releases do so only in a quorum group. */
+    /** The end of the replica's WAL, or -1 if it does not report that. */
     public long received() {
         FeedQuorum attached = quorum;
         long reported = Math.max(received, attached == null ? -1 : attached.logged());
@@ -212,33 +202,6 @@ public final class ReplicaFeed {
 
     boolean isTransfer(String withToken) {
         return withToken.equals(token);
-    }
-
-    /**
-     * Whether the replica, or one that is chained to it, keeps clients from writing a type. A replica that lacks a type
-     * that is already in use does so only once it is online, so that its futile resyncs cause no outage.
-     */
-    boolean blocks(ValueType type) {
-        boolean isBinding = state == State.ONLINE || type.isNewerThan(types.newest());
-        return (type.isNewerThan(newestType) || type.isNewerThan(newestChainedType))
-                && isBinding
-                && !hello.rdbOnly()
-                && !hello.isFetching();
-    }
-
-    /** Whether the replica, or one that is chained to it, would stop at a write that exceeds its heap. */
-    boolean needsSmallWrites() {
-        return (hello.needsSmallWrites() || chainNeedsSmallWrites) && !hello.isFetching();
-    }
-
-    void shareLargeWriters(String nodes) {
-        String name = Capabilities.MESSAGE + Capabilities.LARGE_WRITES;
-        if (!nodes.equals(sharedLargeWriters)
-                && accepts(name)
-                && messages.offer(SideMessage.NAMED.line(Capabilities.LARGE_WRITES + " " + nodes))) {
-            sharedLargeWriters = nodes;
-            wake();
-        }
     }
 
     /** The options that the replica announced. */
@@ -393,8 +356,6 @@ public final class ReplicaFeed {
         isCorrupt = ack.isCorrupt();
         canLead = ack.canLead();
         isBehind = ack.isBehind();
-        newestChainedType = ack.newestType();
-        chainNeedsSmallWrites = ack.needsSmallWrites();
         hasReportedOffset = true;
         synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {
@@ -536,17 +497,11 @@ public final class ReplicaFeed {
                     drop("the replication id changed");
                     return;
                 }
-                // Likewise, a type is recorded before its command is appended.
-                ValueType required = types.newestAfter(region.position());
-                if (required.isNewerThan(newestType)) {
+                // Likewise, a dialect is recorded before its command is appended. The next handshake tells the replica.
+                if (toldDialects != null
+                        && !toldDialects.equals(feeds.dialects().history().toString())) {
                     region.release();
-                    drop(TypeSupport.lacks(name(), required));
-                    return;
-                }
-                String misread = dialectSupport.reasonToDrop(feeds.dialects(), region.position());
-                if (misread != null) {
-                    region.release();
-                    drop(misread);
+                    drop("the dialect of JSON commands changed");
                     return;
                 }
                 sentPosition = region.position() + region.length();
@@ -648,9 +603,9 @@ public final class ReplicaFeed {
         }
         state(State.CLOSED, reason);
         if (hasReportedOffset) {
-            feeds.typeSupport().synchronizedWith(name());
+            feeds.abandonedSnapshots().forget(name());
         } else if (hasModuleValues() && !hello.rdbOnly() && !hello.isCairn()) {
-            feeds.typeSupport().abandonedSnapshot(name());
+            feeds.abandonedSnapshots().add(name());
         }
         SnapshotSender sending = sender;
         if (sending != null) {

@@ -1,7 +1,6 @@
 package io.cairn.replication.primary;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.replay.UnconfirmedTail;
@@ -14,7 +13,6 @@ import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.peer.StreamMessages;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
-import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.GroupSync;
 import io.cairn.wal.Subscription;
 import io.cairn.wal.Wal;
@@ -58,7 +56,7 @@ public final class ReplicaFeeds {
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
-    private final TypeSupport typeSupport = new TypeSupport();
+    private final AbandonedSnapshots abandonedSnapshots = new AbandonedSnapshots();
     private final StreamMessages messages = new StreamMessages();
     private final LongAdder sentBytes = new LongAdder();
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
@@ -80,7 +78,6 @@ public final class ReplicaFeeds {
      */
     public ReplicaFeeds(Engine engine, Supplier<ReplicationSettings> settings, Executor snapshots) {
         this.engine = engine;
-        messages.handle(Capabilities.LARGE_WRITES, typeSupport::learnLargeWriters);
         this.settings = settings;
         this.snapshots = snapshots;
         this.clock = engine.clock();
@@ -197,44 +194,8 @@ public final class ReplicaFeeds {
         return engine.keyspace().dialects();
     }
 
-    TypeSupport typeSupport() {
-        return typeSupport;
-    }
-
-    /**
-     * Returns why the commands of a type must not be logged, as an error reply, or null if they may be.
-     *
-     * @param voter this node's state in the failover protocol
-     */
-    public @Nullable String refusal(ValueType type, Voter voter) {
-        for (ReplicaFeed feed : feeds) {
-            if (feed.blocks(type)) {
-                return "ERR " + TypeSupport.lacks(feed.name() + " or one of its replicas", type);
-            }
-        }
-        return engine.isReplica()
-                ? null
-                : typeSupport.memberRefusal(
-                        type, voter, engine.keyspace().types().newest());
-    }
-
-    /** Returns which node could not apply a write that exceeds its heap, with the remedy, or null if all could. */
-    public @Nullable String spillRefusal(Voter voter) {
-        for (ReplicaFeed feed : feeds) {
-            if (feed.needsSmallWrites()) {
-                return "replica " + feed.name()
-                        + " or one of its replicas runs a release before 1.4: upgrade or remove it";
-            }
-        }
-        return engine.isReplica() ? null : typeSupport.memberSpillRefusal(voter);
-    }
-
-    /** Tells the replicas of a primary which members apply large writes, unless they know. Call it periodically. */
-    public void shareLargeWriters(Voter voter) {
-        String nodes = engine.isReplica() || feeds.isEmpty() ? "" : typeSupport.largeWriters(voter);
-        if (!nodes.isEmpty()) {
-            feeds.forEach(feed -> feed.shareLargeWriters(nodes));
-        }
+    AbandonedSnapshots abandonedSnapshots() {
+        return abandonedSnapshots;
     }
 
     void remove(ReplicaFeed feed) {

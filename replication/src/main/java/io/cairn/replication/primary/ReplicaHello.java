@@ -1,7 +1,9 @@
 package io.cairn.replication.primary;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Greeting;
+import io.cairn.replication.peer.Protocol;
+import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
@@ -20,10 +22,10 @@ import org.jspecify.annotations.Nullable;
  * @param ip its announced address, or null
  * @param rdbOnly whether it wants only the snapshot, without the stream
  * @param contents what the snapshot should contain
- * @param dialect the RDB features that it can load, inferred from capa {@link Capabilities#NACKED_ENTRIES}, capa {@link Capabilities#FIELD_EXPIRY}, capa
+ * @param dialect the RDB features that it can load, inferred from its introduction as a Cairn node, capa
  *     rdb-channel-repl (Redis 8.0 and later), or its version, which only Valkey announces
- * @param capabilities those of its capabilities that are simple flags, {@link Capabilities#TYPES}, {@link Capabilities#SNAPSHOT_FILES}, and
- *     {@link Capabilities#JSON_DIALECTS} with the history that it was told
+ * @param capabilities those of its capabilities that are simple flags, its {@link Protocol} number,
+ *     {@link Capabilities#SNAPSHOT_FILES}, and the JSON dialects that it was told
  * @param ids further replication ids under which its position is valid, besides the one in PSYNC (capa
  *     {@link Capabilities#ID})
  * @param quorumHello its hello in the failover protocol (capa {@link Capabilities#QUORUM}), or null
@@ -47,15 +49,11 @@ public record ReplicaHello(
     }
 
     private static final int MAX_CAPABILITIES = 64;
+    private static final String TOLD = "told-dialects=";
     private static final Set<String> FLAGS = Set.of(
             "eof",
             "psync2",
-            Capabilities.FORMER_IDS,
             Capabilities.BACKUP_FOLLOWER,
-            Capabilities.VERSION_ORDER,
-            Capabilities.READ_PROBES,
-            Capabilities.LARGE_WRITES,
-            Capabilities.REPLAY_HINTS,
             Capabilities.OLD_ROWS,
             Capabilities.SHARED_DOCUMENT,
             Capabilities.NEEDS_DOCUMENT,
@@ -81,9 +79,9 @@ public record ReplicaHello(
         return capabilities.contains("psync2");
     }
 
-    /** Whether it wants to receive former ids. */
-    public boolean formerIds() {
-        return capabilities.contains(Capabilities.FORMER_IDS);
+    /** Whether it has introduced itself as a Cairn node, and so expects a {@link Greeting}. */
+    public boolean isIntroduced() {
+        return capabilities.stream().anyMatch(Protocol::isIntroduction);
     }
 
     /** Whether it announced {@link Capabilities#BACKUP_FOLLOWER}. */
@@ -91,19 +89,9 @@ public record ReplicaHello(
         return capabilities.contains(Capabilities.BACKUP_FOLLOWER);
     }
 
-    /** Whether it announced {@link Capabilities#READ_PROBES}. */
-    public boolean readProbes() {
-        return capabilities.contains(Capabilities.READ_PROBES);
-    }
-
     /** Whether it announced {@link Capabilities#HEARTBEATS}. */
     public boolean heartbeats() {
         return capabilities.contains(Capabilities.HEARTBEATS);
-    }
-
-    /** Whether it accepts {@link Capabilities#REPLAY_HINTS}. */
-    boolean replayHints() {
-        return accepts(Capabilities.REPLAY_HINTS);
     }
 
     /** Whether it accepts the messages of a capability in the stream. */
@@ -113,22 +101,12 @@ public record ReplicaHello(
 
     /** Whether it is a Cairn node of any release. */
     public boolean isCairn() {
-        return formerIds() || quorumHello != null;
+        return isIntroduced() || quorumHello != null;
     }
 
-    /** Whether it is a Cairn node without {@link Capabilities#LARGE_WRITES}. */
-    boolean needsSmallWrites() {
-        return isCairn() && !rdbOnly && !capabilities.contains(Capabilities.LARGE_WRITES);
-    }
-
-    /** The newest of this node's types that it supports. Other servers do not tell, and are sent all types. */
-    public ValueType newestType() {
-        int code = capabilities.stream()
-                .filter(name -> name.startsWith(Capabilities.TYPES))
-                .mapToInt(name -> Integer.parseInt(name.substring(Capabilities.TYPES.length())))
-                .max()
-                .orElse(isCairn() ? 0 : ValueType.NEWEST.code());
-        return Capabilities.newestType(code);
+    /** The {@link Protocol} number of a Cairn node. */
+    public int protocol() {
+        return Protocol.ofReplica(capabilities);
     }
 
     /** Whether FAILOVER can make it the primary, which takes a port to connect to. */
@@ -136,19 +114,33 @@ public record ReplicaHello(
         return listeningPort > 0 && !rdbOnly && !backupFollower();
     }
 
-    /** Whether it can load a snapshot in chunks, whose dialect is too new for earlier releases of Cairn. */
-    public boolean loadsChunks() {
-        return chunks != null && dialect != RdbDialect.REDIS_8_6;
-    }
-
     /** The profile with which it has requested {@link Capabilities#SNAPSHOT_FILES}, or null. */
     @Nullable
     String storeProfile() {
+        return valueOf(Capabilities.SNAPSHOT_FILES);
+    }
+
+    /** The JSON dialects in the greeting that it has received, or null. */
+    @Nullable
+    String toldDialects() {
+        return valueOf(TOLD);
+    }
+
+    private @Nullable String valueOf(String prefix) {
         return capabilities.stream()
-                .filter(name -> name.startsWith(Capabilities.SNAPSHOT_FILES))
-                .map(name -> name.substring(Capabilities.SNAPSHOT_FILES.length()))
+                .filter(name -> name.startsWith(prefix))
+                .map(name -> name.substring(prefix.length()))
                 .findAny()
                 .orElse(null);
+    }
+
+    /** Returns a copy for a replica that has received this greeting. */
+    public ReplicaHello greetedWith(Greeting greeting) {
+        Set<String> all = new HashSet<>(capabilities);
+        if (greeting.dialects() != null) {
+            all.add(TOLD + greeting.dialects());
+        }
+        return new ReplicaHello(listeningPort, ip, rdbOnly, contents, dialect, all, ids, quorumHello, chunks);
     }
 
     /** Whether it is a candidate that needs the end of this node's WAL. */
@@ -181,8 +173,8 @@ public record ReplicaHello(
         if (FLAGS.contains(known)
                 || (known.matches(Capabilities.MESSAGE + "[a-z-]{1,32}") && announced.size() < MAX_CAPABILITIES)
                 || (known.startsWith(Capabilities.SNAPSHOT_FILES) && storeProfile() == null)
-                || known.matches(Capabilities.TYPES + "[0-9]{1,2}")
-                || known.startsWith(Capabilities.JSON_DIALECTS)) {
+                || Protocol.isIntroduction(known)
+                || UnnumberedProtocol.isEvidence(known)) {
             announced.add(known);
         }
         List<String> all = new ArrayList<>(ids);
@@ -212,12 +204,10 @@ public record ReplicaHello(
     }
 
     private static RdbDialect dialectOf(String capability) {
-        return switch (capability) {
-            case Capabilities.NACKED_ENTRIES -> RdbDialect.NEWEST;
-            case Capabilities.FIELD_EXPIRY -> RdbDialect.REDIS_8_6;
-            case "rdb-channel-repl" -> RdbDialect.REDIS_8;
-            default -> RdbDialect.COMMON;
-        };
+        if (Protocol.isIntroduction(capability)) {
+            return RdbDialect.NEWEST;
+        }
+        return capability.equals("rdb-channel-repl") ? RdbDialect.REDIS_8 : RdbDialect.COMMON;
     }
 
     private RdbDialect atLeast(RdbDialect other) {

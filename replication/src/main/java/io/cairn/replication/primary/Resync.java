@@ -30,8 +30,6 @@ public record Resync(boolean partial, long position, Reason reason) {
         TOO_OLD,
         /** The missing data is in a corrupt part of the WAL. */
         DAMAGED,
-        /** The missing data may use a type or a JSON dialect that the replica does not support. */
-        UNSUPPORTED_TYPE,
         /** The replica has bytes that this node has lost. */
         AHEAD,
         /** The replica is ahead of this node, which is itself a replica and will catch up. It must retry later. */

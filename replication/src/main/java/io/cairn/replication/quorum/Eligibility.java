@@ -21,7 +21,7 @@ public enum Eligibility {
     LEAVING,
 
     // Determined by the primary.
-    /** The replica is Redis, Valkey or an earlier Cairn. */
+    /** The replica is Redis or Valkey. */
     UNSUPPORTED,
     /** Another connection has the same node ID. */
     DUPLICATE,

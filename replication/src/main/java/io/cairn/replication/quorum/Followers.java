@@ -65,11 +65,9 @@ final class Followers {
         return copied;
     }
 
-    /** A process of an earlier release cannot be told that it is a copy, so it just stays held back. */
     private static boolean ranTogether(Follower holder, Follower waiting) {
         long bothAttachedMillis = Math.max(holder.attachedMillis(), waiting.attachedMillis());
-        return !waiting.run().isEmpty()
-                && Math.min(holder.heardMillis(), waiting.heardMillis()) > bothAttachedMillis + IN_TRANSIT_MILLIS;
+        return Math.min(holder.heardMillis(), waiting.heardMillis()) > bothAttachedMillis + IN_TRANSIT_MILLIS;
     }
 
     /** The IDs of the replicas that satisfy a condition. */

@@ -285,10 +285,7 @@ public final class Leader {
         Report other = hello.report();
         QuorumHello own = voter.hello(QuorumHello.Role.DUPLICATE);
         boolean isSelf = other.node().equals(own.report().node());
-        boolean isOwnCopy = isSelf
-                && state instanceof Leading
-                && !hello.run().isEmpty()
-                && !hello.run().equals(own.run());
+        boolean isOwnCopy = isSelf && state instanceof Leading && !hello.run().equals(own.run());
         if (hello.role() != QuorumHello.Role.FETCHING
                 && (isOwnCopy || context.followers.isCopy(other.node(), hello.run()))) {
             return own;

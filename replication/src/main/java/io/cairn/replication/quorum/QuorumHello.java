@@ -5,7 +5,7 @@ package io.cairn.replication.quorum;
  *
  * <p><i>Immutable.</i>
  *
- * @param run identifies the sender's process, and so tells two copies of a node apart; empty from earlier releases
+ * @param run identifies the sender's process, and so tells two copies of a node apart
  */
 public record QuorumHello(Role role, Report report, String run) {
     /** What the sender is to the receiver. */
@@ -31,15 +31,15 @@ public record QuorumHello(Role role, Report report, String run) {
 
     /** Returns the fields as one line of ASCII words. */
     public String encode() {
-        return Words.code(role) + " " + report.encode() + (run.isEmpty() ? "" : " " + run);
+        return Words.code(role) + " " + report.encode() + " " + run;
     }
 
     /** Parses the result of {@link #encode}, or throws an {@link IllegalArgumentException}. */
     public static QuorumHello parse(String text) {
-        String[] words = Words.split(text, " ", 1 + Report.WORDS);
+        String[] words = Words.split(text, " ", 2 + Report.WORDS);
         return new QuorumHello(
                 Words.constant(Role.class, words[0]),
                 Report.parse(text.substring(words[0].length() + 1)),
-                words.length > 1 + Report.WORDS ? Words.id(words[1 + Report.WORDS]) : "");
+                Words.id(words[1 + Report.WORDS]));
     }
 }

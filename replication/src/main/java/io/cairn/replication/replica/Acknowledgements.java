@@ -2,7 +2,6 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.StorageWatch;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
@@ -16,7 +15,7 @@ import java.util.function.LongConsumer;
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
  *
- * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1] [UNWRITABLE 1] [BEHIND 1] [TYPES code]}. FACK serves WAITAOF and is ignored by
+ * <p>The format is {@code REPLCONF ACK applied [FACK synced] [RECEIVED end] [CORRUPT 1] [UNWRITABLE 1] [BEHIND 1]}. FACK serves WAITAOF and is ignored by
  * primaries older than Redis 7.2. Only a Cairn primary is sent the options after it.
  * An acknowledgement is sent every second, on request, and after a sync makes more data durable, so that
  * waiting clients need not wait for the next period.
@@ -97,23 +96,7 @@ final class Acknowledgements {
         if (isToCairn && wouldLoseWrites && catchUp.isFarBehind()) {
             words.addAll(List.of("BEHIND", "1"));
         }
-        if (isToCairn && engine.context().admission().spillRefusal() != null) {
-            words.addAll(List.of("SMALL-WRITES", "1"));
-        }
-        ValueType accepted = newestAcceptedType();
-        if (isToCairn && accepted != ValueType.NEWEST) {
-            words.addAll(List.of("TYPES", Integer.toString(accepted.code())));
-        }
         return Handshake.command(words.toArray(String[]::new));
-    }
-
-    /** The newest type that this node's own replicas support. */
-    private ValueType newestAcceptedType() {
-        ValueType type = ValueType.NEWEST;
-        while (engine.context().admission().refusal(type) != null) {
-            type = ValueType.of(type.code() - 1);
-        }
-        return type;
     }
 
     private boolean isCorrupt() {

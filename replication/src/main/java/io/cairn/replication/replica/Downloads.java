@@ -69,8 +69,7 @@ final class Downloads {
         String position = download == null
                 ? ""
                 : ":" + download.token() + ":" + download.position().encode();
-        List<String> all =
-                new ArrayList<>(List.of(Capabilities.SNAPSHOT_CHUNKS + position, Capabilities.VERSION_ORDER));
+        List<String> all = new ArrayList<>(List.of(Capabilities.SNAPSHOT_CHUNKS + position));
         hasRequestedFiles = context.settings().get().requestsFiles() && !haveFilesFailed;
         if (hasRequestedFiles) {
             all.add(Capabilities.SNAPSHOT_FILES + context.engine().profile().encode());

@@ -1,10 +1,14 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.DataSetId;
-import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.entry.JsonDialect;
+import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Greeting;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.ReplicationSettings;
+import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.WalIdentity;
@@ -15,6 +19,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -53,7 +58,8 @@ final class Handshake {
         QUORUM,
         HEARTBEATS,
         RUN_ID,
-        INFO
+        INFO,
+        RELEASE
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Handshake.class);
@@ -69,7 +75,9 @@ final class Handshake {
     private boolean introduced;
     private boolean acceptsVersion;
     private @Nullable WalIdentity reportedIds;
-    private PrimaryDialects dialects = PrimaryDialects.NONE;
+    private @Nullable Greeting greeting;
+    private int protocol;
+    private DialectHistory dialects = DialectHistory.NONE; // also those of Valkey
     private @Nullable PrimaryHistory primary;
     private @Nullable QuorumHello reply;
     private final boolean acceptsMessages;
@@ -219,16 +227,9 @@ final class Handshake {
                     throw new RefusedException("primary rejected masterauth: " + line);
                 }
             }
-            case REPLCONF -> { // an error means that the primary does not know the option
-                if (line.startsWith("+OK ")) {
-                    String[] parts = line.split(" " + Capabilities.DATA_SET, 2);
-                    reportedIds = PrimaryHistory.ids(PrimaryDialects.ids(parts[0]));
-                    dialects = PrimaryDialects.ofCairn(parts[0]);
-                    dataSet = parts.length > 1 ? DataSetId.parse(parts[1]) : null;
-                }
-            }
+            case REPLCONF -> takeIfGreeting(line); // an error means that the primary does not know the option
             case VERSION -> acceptsVersion = !error;
-            case MODULES -> dialects = PrimaryDialects.ofRedis(line);
+            case MODULES -> dialects = DialectHistory.of(JsonDialect.ofRedis(line));
             case QUORUM -> reply = helloOf(line);
             case HEARTBEATS -> {
                 answersHeartbeats = line.startsWith("+" + Capabilities.HEARTBEAT);
@@ -247,9 +248,32 @@ final class Handshake {
                     awaited.add(Step.MODULES);
                     return List.of(command("INFO", "modules"));
                 }
+                if (greeting != null && protocol == 0) {
+                    awaited.add(Step.RELEASE);
+                    return List.of(command("INFO", "server"));
+                }
             }
+            case RELEASE ->
+                protocol = UnnumberedProtocol.ofPrimary(
+                        Objects.requireNonNull(greeting), PrimaryHistory.field(line, "cairn_version:"));
         }
         return List.of();
+    }
+
+    private void takeIfGreeting(String line) throws IOException {
+        Greeting received = Greeting.parse(line);
+        if (received == null) {
+            return;
+        }
+        greeting = received;
+        protocol = received.protocol();
+        reportedIds = PrimaryHistory.ids("+OK " + received.ids());
+        dataSet = received.dataSet() == null ? null : DataSetId.parse(received.dataSet());
+        try {
+            dialects = DialectHistory.parse(Objects.requireNonNullElse(received.dialects(), ""));
+        } catch (IllegalArgumentException e) {
+            throw new IOException("cannot follow the primary, because " + e.getMessage() + ": \"" + line + "\"", e);
+        }
     }
 
     private static long offsetOf(String text) {
@@ -285,8 +309,9 @@ final class Handshake {
         return acceptsVersion && reportedIds == null;
     }
 
-    PrimaryDialects dialects() {
-        return dialects;
+    /** The {@link Protocol} number of a Cairn primary. */
+    int protocol() {
+        return protocol;
     }
 
     boolean isDone() {
@@ -319,9 +344,7 @@ final class Handshake {
             replconf(messages, "set-cluster-node-id", nodeId);
         }
         if (!chunks.isEmpty()) {
-            replconf(
-                    messages,
-                    chunks.stream().flatMap(each -> Stream.of("capa", each)).toArray(String[]::new));
+            announce(messages, chunks.stream());
         }
         // This precedes the request for the ids, because a candidate's ids can still change.
         awaited.add(Step.QUORUM);
@@ -331,35 +354,12 @@ final class Handshake {
             messages.add(command("REPLCONF", "capa", Capabilities.HEARTBEATS));
             messageCapabilities.forEach(capability -> replconf(messages, "capa", capability));
         }
-        replconf(
-                messages,
-                "capa",
-                Capabilities.FIELD_EXPIRY,
-                "capa",
-                Capabilities.NACKED_ENTRIES,
-                "capa",
-                Capabilities.READ_PROBES,
-                "capa",
-                Capabilities.REPLAY_HINTS,
-                "capa",
-                Capabilities.LARGE_WRITES,
-                "capa",
-                Capabilities.TYPES + ValueType.NEWEST.code(),
-                "capa",
-                Capabilities.JSON_DIALECTS,
-                "capa",
-                Capabilities.DATA_SET,
-                "capa",
-                Capabilities.FORMER_IDS);
+        announce(messages, Protocol.introduction().stream());
         if (settings.backupFollower()) {
             replconf(messages, "capa", Capabilities.BACKUP_FOLLOWER);
         }
         if (ids.size() > 1) {
-            replconf(
-                    messages,
-                    ids.stream()
-                            .flatMap(each -> Stream.of("capa", Capabilities.ID + each))
-                            .toArray(String[]::new));
+            announce(messages, ids.stream().map(each -> Capabilities.ID + each));
         }
         if (asksForRunId) {
             awaited.add(Step.RUN_ID);
@@ -378,6 +378,10 @@ final class Handshake {
             return null;
         }
         return user == null ? command("AUTH", password) : command("AUTH", user, password);
+    }
+
+    private void announce(List<ByteBuffer> messages, Stream<String> capabilities) {
+        replconf(messages, capabilities.flatMap(each -> Stream.of("capa", each)).toArray(String[]::new));
     }
 
     private void replconf(List<ByteBuffer> messages, String... arguments) {

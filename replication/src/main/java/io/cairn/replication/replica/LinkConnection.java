@@ -32,6 +32,9 @@ final class LinkConnection {
     final ResyncPolicy policy;
     final DocumentReception document;
 
+    /** Why the release of the primary is too old, as of the last handshake, or null. */
+    volatile @Nullable String protocolRefusal;
+
     private final Engine engine;
     private final Clock clock;
     private volatile LinkState state = LinkState.CONNECT;

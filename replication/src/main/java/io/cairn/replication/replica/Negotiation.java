@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.WalIdentity;
 import java.io.IOException;
@@ -104,8 +105,15 @@ final class Negotiation {
         }
     }
 
-    /** Disconnects unless the last promotion, the data set and the failover protocol let this node synchronize. */
+    /** Disconnects unless the primary's release, the last promotion, the data set and the failover protocol let this node synchronize. */
     private boolean mayFollow(Handshake completed, PrimaryInfo primary) throws IOException {
+        String tooOld = primary.isCairn() ? Protocol.refusal("primary " + link.address(), completed.protocol()) : null;
+        link.protocolRefusal = tooOld;
+        if (tooOld != null) {
+            LOG.warn("refusing to replicate primary={} reason=\"{}\"", link.address(), tooOld);
+            control.disconnect(tooOld);
+            return false;
+        }
         takeOver.onHello(completed.reply());
         if (takeOver.isPending() || link.isStopped()) {
             return !link.isStopped();
@@ -147,14 +155,8 @@ final class Negotiation {
     }
 
     private void follow(Handshake completed, PrimaryInfo primary) {
-        PrimaryDialects dialects = primary.dialects();
         link.primary(primary);
         streaming.negotiated(completed);
-        if (!link.quorum.isFetching()
-                && dialects.mayDiffer(engine.keyspace().dialects().history(), engine.offset())) {
-            LOG.warn("the primary runs an earlier release, and may have misread JSON commands from Redis");
-            link.policy.requireFullResync();
-        }
         long commonOffset = link.policy.mayRewind() && context.hasWal() ? completed.divergenceOffset() : -1;
         if (commonOffset >= 0) {
             rewind(commonOffset);

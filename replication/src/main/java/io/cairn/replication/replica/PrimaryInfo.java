@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.wal.WalIdentity;
 import org.jspecify.annotations.Nullable;
 
@@ -22,10 +23,10 @@ record PrimaryInfo(
         long backlogStart,
         @Nullable String dataSet,
         @Nullable String runId,
-        PrimaryDialects dialects,
+        DialectHistory dialects,
         boolean isCairn,
         boolean isValkey,
         long handshakeMillis) {
     /** The value before the first handshake. */
-    static final PrimaryInfo UNKNOWN = new PrimaryInfo(null, 0, 0, null, null, PrimaryDialects.NONE, false, false, 0);
+    static final PrimaryInfo UNKNOWN = new PrimaryInfo(null, 0, 0, null, null, DialectHistory.NONE, false, false, 0);
 }

@@ -179,6 +179,10 @@ public final class ReplicaLink {
 
     /** Why this node refuses to follow the primary, or null if it does not. */
     public @Nullable String refusal() {
+        String tooOld = link.protocolRefusal;
+        if (tooOld != null) {
+            return tooOld;
+        }
         String afterPromotion = promotion.refusal(link.host, link.port);
         String ofQuorum = link.quorum.refusal();
         return afterPromotion != null ? afterPromotion : ofQuorum != null ? ofQuorum : link.guard.refusal();

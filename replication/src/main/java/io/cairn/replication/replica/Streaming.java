@@ -74,7 +74,7 @@ final class Streaming {
         boolean hasQuorumMessages = link.quorum.online(link.channel());
         stream = LinkStream.open(
                 context,
-                link.primary().dialects().history(),
+                link.primary().dialects(),
                 () -> attempt == link.attempt() && link.isFollowed(),
                 this::acknowledge,
                 hasQuorumMessages || link.timeout.hasHeartbeats() ? handlers() : Map.of());

@@ -47,8 +47,6 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class ReplicaFeedTest {
     private static final long NOW = 1_000_000;
@@ -260,9 +258,8 @@ class ReplicaFeedTest {
     }
 
     /** The encoders start late, as if their sort were slow. */
-    @ParameterizedTest
-    @CsvSource({"version-order, requested versions", "unknown, requested"})
-    void announcesTheOrderOfChunksAndSendsKeepalivesUntilTheFirst(String capability, String end) throws IOException {
+    @Test
+    void announcesTheOrderOfChunksAndSendsKeepalivesUntilTheFirst() throws IOException {
         AtomicLong now = new AtomicLong(NOW);
         try (Engine engine = engineWithStreams(TestClock.following(now::get))) {
             Queue<Runnable> encoders = new ConcurrentLinkedQueue<>();
@@ -270,15 +267,14 @@ class ReplicaFeedTest {
             PsyncAdmission psync = new PsyncAdmission(feeds, encoders::add, () -> 0);
             Peer peer = new Peer();
             peer.writable = true;
-            ReplicaFeed feed = psync.accept(
-                    peer, ReplicaHello.NONE.withCapability("snapshot-chunks").withCapability(capability), "?", -1);
+            ReplicaFeed feed = psync.accept(peer, ReplicaHello.NONE.withCapability("snapshot-chunks"), "?", -1);
             peer.runUntil(() -> !encoders.isEmpty());
             for (int i = 0; i < 3; i++) {
                 now.addAndGet(SETTINGS.timeoutMillis());
                 feeds.tick();
                 peer.runTasks();
             }
-            assertTrue(peer.sent.toString().endsWith(end + "\r\n\n\n\n"), peer.sent::toString);
+            assertTrue(peer.sent.toString().endsWith("requested versions\r\n\n\n\n"), peer.sent::toString);
             new Thread(encoders.remove()).start();
             peer.runUntil(() -> feed.state() == ReplicaFeed.State.WAIT_ACK);
             feeds.close();
@@ -520,8 +516,9 @@ class ReplicaFeedTest {
             ReplicaFeeds feeds = new ReplicaFeeds(engine, () -> SETTINGS, Runnable::run);
             PsyncAdmission psync = new PsyncAdmission(feeds);
             Report report = new Report("a".repeat(40), null, Epoch.NONE, null, 0, false, Eligibility.ELIGIBLE);
-            ReplicaHello fetching =
-                    ReplicaHello.NONE.withQuorumHello(new QuorumHello(QuorumHello.Role.FETCHING, report, ""));
+            ReplicaHello fetching = ReplicaHello.NONE
+                    .withCapability("protocol=2")
+                    .withQuorumHello(new QuorumHello(QuorumHello.Role.FETCHING, report, "run"));
             Peer replica = new Peer();
             Peer candidate = new Peer();
             replica.writable = true;

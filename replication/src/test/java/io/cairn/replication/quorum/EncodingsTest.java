@@ -10,14 +10,14 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the text encodings that nodes exchange and store. */
 class EncodingsTest {
-    private static final String HELLO = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0";
+    private static final String HELLO = "returning b g 4:c 3:a/7/1:a,b,c/1:a,b 1000 0 priority_0 run";
     private static final String STATE = "g 4:c 3:a/7/1:a,b 1000 1 shard";
     private static final String ALPHABET = " :/,-019az_\r\n\u00ff";
 
     @Test
     void roundTripsAndIgnoresFieldsOfALaterVersion() {
         assertEquals(HELLO, QuorumHello.parse(HELLO).encode());
-        assertEquals(HELLO + " run", QuorumHello.parse(HELLO + " run more").encode());
+        assertEquals(HELLO, QuorumHello.parse(HELLO + " more").encode());
         assertEquals(STATE, VoterState.parse(STATE).encode());
         assertEquals(VoterState.NONE, VoterState.parse(VoterState.NONE.encode()));
     }

@@ -282,7 +282,7 @@ class LeaderTest {
         start(2, "g 1:c 1:c/1/2:a,b,c,d,e - 0 -");
         reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 200 0 eligible original");
         reply("redirected b g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible copy");
-        answerHello("d g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible");
+        answerHello("d g 2:a 1:c/1/2:a,b,c,d,e 10 0 eligible run");
         assertEquals(200, node.donor.offset());
     }
 
@@ -301,8 +301,8 @@ class LeaderTest {
     @Test
     void overrideFirstFetchesFromTheMostAdvancedConnectedMember() {
         start(1, "g 1:d 1:d/1/1:a,b,c,d,e - 0 -");
-        answerHello("b g 2:a 1:d/1/1:a,b,c,d,e 150 0 eligible");
-        answerHello("c g 2:a 1:d/1/1:a,b,c,d,e 200 1 eligible");
+        answerHello("b g 2:a 1:d/1/1:a,b,c,d,e 150 0 eligible run");
+        answerHello("c g 2:a 1:d/1/1:a,b,c,d,e 200 1 eligible run");
         leader.require(0);
         assertEquals("c", node.donor.node());
         assertEquals(1, node.required, "clients wait for the fetch");
@@ -316,11 +316,12 @@ class LeaderTest {
     @Test
     void foundsAGroupOnlyWithAnEligibleReplicaThatIsInNone() {
         start(1, VoterState.NONE.encode());
-        assertEquals(QuorumHello.Role.CANDIDATE, reply("redirected b other 1:x 1:x/1/1:b,x 500 0 eligible"));
-        leader.caughtUp(leader.attach(QuorumHello.parse("redirected c - " + Epoch.NONE + " - 0 1 backup_follower")));
+        assertEquals(QuorumHello.Role.CANDIDATE, reply("redirected b other 1:x 1:x/1/1:b,x 500 0 eligible run"));
+        leader.caughtUp(
+                leader.attach(QuorumHello.parse("redirected c - " + Epoch.NONE + " - 0 1 backup_follower run")));
         assertEquals(VoterState.NONE, voter.state());
         assertFalse(leader.hasCompleteWal());
-        leader.caughtUp(leader.attach(QuorumHello.parse("redirected d - " + Epoch.NONE + " - 0 1 eligible")));
+        leader.caughtUp(leader.attach(QuorumHello.parse("redirected d - " + Epoch.NONE + " - 0 1 eligible run")));
         assertTrue(leader.hasCompleteWal());
         assertEquals(Set.of("a"), membership().current().members());
     }
@@ -329,7 +330,7 @@ class LeaderTest {
     void emptyPrimaryRecoversFromAMemberAtAnyAddress() {
         node.isEmpty = true;
         start(1, VoterState.NONE.encode());
-        reply("redirected b old 1:x 1:x/1/1:b,x 500 0 eligible");
+        reply("redirected b old 1:x 1:x/1/1:b,x 500 0 eligible run");
         assertEquals("old", voter.state().group());
     }
 
@@ -339,10 +340,10 @@ class LeaderTest {
         leader.stop();
         VoterState before = voter.state();
         for (String reply : List.of(
-                "primary x other 9:x 9:x/1/1:x,y 500 0 eligible",
-                "candidate x other 9:x - 0 1 eligible",
-                "primary x - " + Epoch.NONE + " - 500 1 eligible",
-                "primary b g 1:b 1:b/9/0:b 500 0 eligible")) {
+                "primary x other 9:x 9:x/1/1:x,y 500 0 eligible run",
+                "candidate x other 9:x - 0 1 eligible run",
+                "primary x - " + Epoch.NONE + " - 500 1 eligible run",
+                "primary b g 1:b 1:b/9/0:b 500 0 eligible run")) {
             for (Voter.Relation relation : Voter.Relation.values()) {
                 assertEquals(
                         Voter.Decision.REFUSE, voter.meet("elsewhere:1", QuorumHello.parse(reply), relation), reply);
@@ -360,7 +361,7 @@ class LeaderTest {
         leader.stop();
         voter.meet(
                 "primary:1",
-                QuorumHello.parse("primary x - " + Epoch.NONE + " - 500 1 eligible"),
+                QuorumHello.parse("primary x - " + Epoch.NONE + " - 500 1 eligible run"),
                 Voter.Relation.PREFIX);
         assertFalse(voter.mayLackCommittedWrites(1, true));
         assertTrue(voter.mayLackCommittedWrites(1, false));
@@ -413,16 +414,16 @@ class LeaderTest {
     @Test
     void doesNotReuseAnEpochThatItsRestoredCopyHasForgotten() {
         start(1, "g 1:a 1:a/1/1:a,b - 1 -");
-        answerHello("c g 1:a - 0 1 eligible");
+        answerHello("c g 1:a - 0 1 eligible run");
         assertEquals(new Epoch(2, "a"), voter.state().fence());
-        answerHello("b g 2:a 2:a/2/1:a,b 100 0 eligible");
+        answerHello("b g 2:a 2:a/2/1:a,b 100 0 eligible run");
         assertTrue(voter.state().fence().number() > 2);
     }
 
     @Test
     void doesNotTrustACopyFromBeforeTheFirstReplicaJoined() {
         start(1, "g 1:a 1:a/0/1:a - 1 -");
-        answerHello("b g 2:b 2:b/5/1:a,b 500 0 eligible");
+        answerHello("b g 2:b 2:b/5/1:a,b 500 0 eligible run");
         node.millis += 2000;
         leader.tick();
         assertEquals(Leader.Phase.ELECTING, leader.phase());
@@ -432,7 +433,7 @@ class LeaderTest {
     @Test
     void emptiedPrimaryWaitsIfItsFirstFormerReplicaHasNotCaughtUp() {
         start(1, VoterState.NONE.encode());
-        answerHello("b old 3:x - 0 1 eligible");
+        answerHello("b old 3:x - 0 1 eligible run");
         assertEquals(Leader.Phase.ELECTING, leader.phase());
     }
 
@@ -440,7 +441,7 @@ class LeaderTest {
     void keepsItsProgressWhenPointedAtAReplicaThatIsBehind() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
         leader.stop();
-        QuorumHello behind = QuorumHello.parse("replica b g 1:a 1:a/1/1:a,b 99 0 eligible");
+        QuorumHello behind = QuorumHello.parse("replica b g 1:a 1:a/1/1:a,b 99 0 eligible run");
         assertEquals(Voter.Decision.REFUSE, voter.meet("127.0.0.1:1", behind, Voter.Relation.PREFIX));
         assertFalse(voter.state().mayHaveLostTail());
     }
@@ -448,8 +449,8 @@ class LeaderTest {
     @Test
     void recoversWhenAReplicaShowsThatAnIntactLookingWalIsShort() {
         start(1, "g 1:a 1:a/1/1:a,b - 0 -");
-        answerHello("b g 1:a 1:a/1/1:a,b 101 0 eligible");
-        answerHello("b g 2:a 1:a/1/1:a,b 101 0 eligible");
+        answerHello("b g 1:a 1:a/1/1:a,b 101 0 eligible run");
+        answerHello("b g 2:a 1:a/1/1:a,b 101 0 eligible run");
         assertEquals(Leader.Phase.FETCHING, leader.phase());
     }
 
@@ -463,14 +464,14 @@ class LeaderTest {
         assertFalse(leader.hasCompleteWal());
         assertEquals(100, voter.state().maxOffset(), "what it logs meanwhile does not count");
 
-        answerHello("b g 1:a 1:a/1/1:a,b,c 100 0 eligible");
+        answerHello("b g 1:a 1:a/1/1:a,b,c 100 0 eligible run");
         assertEquals(new Epoch(2, "a"), voter.state().fence());
     }
 
     @Test
     void bytesFromALaterPrimaryAreNoSignOfALostTail() {
         start(1, "g 1:a 1:a/1/1:a,b,c - 0 -");
-        answerHello("c g 2:b 1:a/1/1:a,b,c 101 0 eligible");
+        answerHello("c g 2:b 1:a/1/1:a,b,c 101 0 eligible run");
         assertFalse(voter.state().mayHaveLostTail());
     }
 
@@ -499,7 +500,7 @@ class LeaderTest {
         leader.departed("x"::equals);
         Follower member = connect("b", 100);
         assertEquals(Eligibility.NOT_IN_SHARD, leader.eligibility(connect("x", 100)));
-        answerHello("x g 7:x 1:a/1/1:a,b 100 0 eligible");
+        answerHello("x g 7:x 1:a/1/1:a,b 100 0 eligible run");
         node.millis += 1001;
         member.heard(node.millis);
         leader.tick();
@@ -511,24 +512,24 @@ class LeaderTest {
     void primaryOfAGroupWithoutWritesStepsDownForAnotherGroup() {
         node.isEmpty = true;
         start(1, "new 1:a 1:a/2/1:a,n - 0 -");
-        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible run"));
         assertEquals("new", voter.state().group(), "a mistaken REPLICAOF changes nothing");
-        assertEquals(QuorumHello.Role.CANDIDATE, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.CANDIDATE, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible run"));
         assertEquals("old", voter.state().group());
     }
 
     @Test
     void groupWithWritesStopsUntilTheFormerReplicasHaveLeftTheirGroup() {
         start(1, "new 1:a 1:a/2/1:a,n - 0 -");
-        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
-        answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
-        answerHello("c old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected b old 3:x 3:x/1/1:b,c,x 500 0 eligible run"));
+        answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible run");
+        answerHello("c old 3:x 3:x/1/1:b,c,x 500 0 eligible run");
         assertEquals(new Leader.Status(Leader.Phase.DISPUTED, false, Set.of("b", "c")), leader.status());
 
-        reply("redirected b - " + Epoch.NONE + " - 500 1 eligible");
-        reply("redirected c old 3:x 3:x/1/1:b,c,x 500 0 eligible"); // it has restarted
+        reply("redirected b - " + Epoch.NONE + " - 500 1 eligible run");
+        reply("redirected c old 3:x 3:x/1/1:b,c,x 500 0 eligible run"); // it has restarted
         assertEquals(Leader.Phase.DISPUTED, leader.phase());
-        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected c - " + Epoch.NONE + " - 500 1 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("redirected c - " + Epoch.NONE + " - 500 1 eligible run"));
     }
 
     @ParameterizedTest
@@ -536,9 +537,9 @@ class LeaderTest {
     void overrideEndsADisputeForGood(String state) {
         start(1, state);
         if (leader.hasCompleteWal()) {
-            answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible");
+            answerHello("b old 3:x 3:x/1/1:b,c,x 500 0 eligible run");
         }
         assertTrue(leader.force());
-        assertEquals(QuorumHello.Role.PRIMARY, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible"));
+        assertEquals(QuorumHello.Role.PRIMARY, reply("returning b old 3:x 3:x/1/1:b,c,x 500 0 eligible run"));
     }
 }

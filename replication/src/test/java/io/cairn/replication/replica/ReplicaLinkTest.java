@@ -46,6 +46,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the replica's side of the replication protocol on one thread, with the test acting as the primary. */
@@ -432,7 +433,7 @@ class ReplicaLinkTest {
         write();
         Map<String, Integer> lost = Map.of((common + 1) + "-" + engine.offset() + "-" + id + ".resp", 1);
         follow();
-        String ids = "+OK " + PRIMARY + " " + id + ":" + common;
+        String ids = "+OK " + PRIMARY + " " + id + ":" + common + " json-dialects= protocol=2";
         synchronizeWithoutInfo(ids);
         assertEquals(LinkState.REWIND, link.state());
         onSnapshot.remove().run();
@@ -441,6 +442,26 @@ class ReplicaLinkTest {
         synchronizeWithoutInfo(ids); // there is no checkpoint to roll back to
         fullResync(PRIMARY);
         assertEquals(lost, savedWrites());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 1.1.0, false", "' json-dialects=', 1.3.0, false", "' json-dialects=', 1.5.0, true"})
+    void followsAPrimaryWithoutAProtocolNumberOnlyIfItIsThePreviousRelease(
+            String fields, String version, boolean follows) {
+        follow();
+        synchronizeWithoutInfo("+OK " + PRIMARY + fields);
+        String info = "# Server\r\ncairn_version:" + version + "\r\n";
+        String sent = answer("$" + info.length() + "\r\n" + info + "\r\n");
+        assertEquals(follows, sent.contains("PSYNC"), sent);
+        String refusal = String.valueOf(link.refusal());
+        assertEquals(!follows, refusal.matches("primary .*:\\d+ runs .*upgrade it to release 1.5 first.*"), refusal);
+    }
+
+    @Test
+    void followsAPrimaryOfALaterProtocolAndIgnoresItsFields() {
+        follow();
+        synchronizeWithoutInfo("+OK " + PRIMARY + " json-dialects= protocol=3 later=field");
+        assertEquals(LinkState.PSYNC, link.state());
     }
 
     private void synchronizeWithoutInfo(String lastReplconfReply) {

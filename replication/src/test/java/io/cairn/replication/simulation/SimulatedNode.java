@@ -569,7 +569,7 @@ final class SimulatedNode {
                     quorum.onReport(first);
                 }
             } else if (feed == null) {
-                boolean knew = hello.formerIds();
+                boolean knew = hello.isIntroduced();
                 for (int i = 1; i < args.length; i += 2) {
                     String value = new String(args[i + 1], US_ASCII);
                     boolean takesMark = !value.equals("eof") || world.random().nextBoolean();
@@ -577,8 +577,8 @@ final class SimulatedNode {
                         hello = hello.withCapability(value);
                     }
                 }
-                String dataSet = engine.dataSet() == null ? "" : " " + Capabilities.DATA_SET + engine.dataSet();
-                reply(hello.formerIds() && !knew ? "+OK " + replication.psync().ids() + dataSet + "\r\n" : "+OK\r\n");
+                boolean greets = hello.isIntroduced() && !knew;
+                reply("+" + (greets ? replication.psync().greeting(hello).encode() : "OK") + "\r\n");
             } else {
                 feed.onAck(Acknowledgement.parse(args), world.millis());
             }

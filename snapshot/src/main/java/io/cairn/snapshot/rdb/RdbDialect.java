@@ -21,9 +21,6 @@ public enum RdbDialect {
     /** Like {@link #VALKEY_9}, with the short back length of listpack entries. */
     VALKEY_9_1,
 
-    /** Hash field expiration and streams with idempotent producer state, but no nacked entries. */
-    REDIS_8_6,
-
     /** Like {@link #NEWEST}, with the short back length of listpack entries that Redis 8.8 and 8.10 need. */
     REDIS_8_8,
 

@@ -518,13 +518,8 @@ public final class RdbWriter implements EntrySink {
         }
     }
 
-    /** Whether the reader supports streams with idempotent producer state. */
-    boolean writesProducers() {
-        return options.dialect() == RdbDialect.REDIS_8_6 || writesNacked();
-    }
-
-    /** Whether the reader supports streams with nacked entries. */
-    boolean writesNacked() {
+    /** Whether the reader supports streams with idempotent producer state and nacked entries. */
+    boolean writesNewestStreams() {
         return options.dialect() == RdbDialect.NEWEST || options.dialect() == RdbDialect.REDIS_8_8;
     }
 

@@ -230,8 +230,8 @@ final class StreamWriter {
     private void head(StreamPart.Head head) throws IOException {
         expect(nodeEntries == 0, head);
         nackedIn = head.nackedIn();
-        withNacked = !nackedIn.isEmpty() && out.writesNacked();
-        withProducers = withNacked || (head.producers() && out.writesProducers());
+        withNacked = !nackedIn.isEmpty() && out.writesNewestStreams();
+        withProducers = withNacked || (head.producers() && out.writesNewestStreams());
         withoutProducers += head.producers() && !withProducers ? 1 : 0;
         plain = head.plain() && !withProducers;
         nodeEntries = Math.max(1, Math.min(NODE_ENTRIES_MAX, NODE_BYTES / Math.max(1, head.widestBytes())));

@@ -1,7 +1,5 @@
 package io.cairn.engine.keyspace.batch;
 
-import io.cairn.engine.entry.RequiredType;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.hint.Hint;
 import io.cairn.engine.keyspace.hint.OldRow;
 import io.cairn.engine.keyspace.state.Commit;
@@ -53,7 +51,7 @@ final class BatchEffects implements Commit.Log {
     private int firstDb = -1;
     private int db = -1;
     private long changes;
-    private ValueType newestType = ValueType.BASELINE;
+    private boolean definesIndex;
 
     BatchEffects(WalBuffer bytes) {
         this.bytes = bytes;
@@ -133,18 +131,17 @@ final class BatchEffects implements Commit.Log {
     }
 
     void effect(int ofDb, byte[]... args) {
-        executed(args);
         effects.add(new Effect(ofDb, args));
     }
 
-    /** Records the type that a command requires. A rollback does not undo this, which errs on the safe side. */
-    void executed(byte[]... args) {
-        newestType = newestType.max(RequiredType.of(args));
+    /** Records the definition of an index. A rollback does not undo this, which errs on the safe side. */
+    void indexDefined() {
+        definesIndex = true;
     }
 
     @Override
-    public ValueType newestType() {
-        return newestType;
+    public boolean definesIndex() {
+        return definesIndex;
     }
 
     /** Returns the number of changes that the commands have reported. */
@@ -253,6 +250,6 @@ final class BatchEffects implements Commit.Log {
         firstDb = -1;
         db = -1;
         changes = 0;
-        newestType = ValueType.BASELINE;
+        definesIndex = false;
     }
 }

@@ -1,8 +1,6 @@
 package io.cairn.engine.keyspace.batch;
 
 import io.cairn.engine.entry.JsonDialect;
-import io.cairn.engine.entry.RequiredType;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.engine.keyspace.MetaRow;
 import java.util.EnumSet;
@@ -186,16 +184,6 @@ public final class BatchMode {
     /** Returns whether a read-only command may update a key as a side effect, such as to cache a result. */
     public boolean mayWrite() {
         return stream || (mayLog() && !lacksReplicas);
-    }
-
-    /** Returns why a client's command must not be logged, as an error reply, or null if it may be. */
-    public @Nullable String refusesEffect(byte[][] effect) {
-        return refusesType(RequiredType.of(effect));
-    }
-
-    /** Returns why a client must not use a type, as an error reply, or null if it may. */
-    public @Nullable String refusesType(ValueType type) {
-        return stream ? null : context.admission().refusal(type);
     }
 
     /** Returns the maximum size of a value. A stream is not limited, because its commands have already succeeded. */

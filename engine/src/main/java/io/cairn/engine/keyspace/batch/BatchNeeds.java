@@ -219,7 +219,7 @@ public final class BatchNeeds {
         long needed = heapBytes + changedBytes;
         long max = maxHeapBytes();
         if (needed > max && !force) {
-            throw new BatchTooLargeException(max, batch.spill.refusal());
+            throw new BatchTooLargeException(max);
         }
         if (!batch.mayWaitForDisk()) {
             throw WouldBlockException.INSTANCE;
@@ -237,7 +237,7 @@ public final class BatchNeeds {
     private void requireHeapInReplay() {
         long limit = limitOfChanges();
         if (changedBytes > limit) {
-            throw new BatchTooLargeException(limitBytes, batch.spill.refusal());
+            throw new BatchTooLargeException(limitBytes);
         }
         coveredBytes = Math.min(limit, changedBytes + SMALL_BYTES);
         reserveReplayed.accept(coveredBytes + heapBytes);

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  *       blocked clients work as in any batch.
  *   <li>The undo log is dropped. A rollback to an earlier savepoint is therefore possible only by discarding all changes,
  *       and so the unit must be the first of its batch.
- *   <li>A primary does not spill while a replica is unable to, and so refuses what that replica could not apply.
  * </ul>
  *
  * <p><i>Confined to the batch's thread.</i>
@@ -44,8 +43,6 @@ final class BatchSpill {
     private long keptBytes; // the heap that the last spill could not release
     private boolean isAllowed;
     private boolean isFirstUnit;
-    private boolean isLogged;
-    private @Nullable String refusal;
 
     BatchSpill(
             EngineContext context,
@@ -63,11 +60,9 @@ final class BatchSpill {
     }
 
     /** See {@link CommittableBatch#allowSpill}. */
-    void allow(boolean logs, boolean hasChangedLayout) {
+    void allow(boolean hasChangedLayout) {
         isAllowed = true;
-        isLogged = logs;
         isFirstUnit = spill == null && metas.size() == 0 && rows.isEmpty() && !hasChangedLayout;
-        refusal = null;
     }
 
     /** Keeps the rest of the unit from spilling. */
@@ -92,12 +87,6 @@ final class BatchSpill {
         return count;
     }
 
-    /** Returns which replica has kept the unit from spilling, or null. */
-    @Nullable
-    String refusal() {
-        return isAllowed ? refusal : null;
-    }
-
     /**
      * Returns whether the batch should {@link #spill} now. Most of its limit stays free, for the next command and for other
      * clients.
@@ -117,28 +106,8 @@ final class BatchSpill {
 
     /** A corrupt store cannot ingest files. */
     private boolean isPossible() {
-        if (!(access.keyspace().store() instanceof DiskStore disk)
-                || !disk.corruption().files().isEmpty()) {
-            return false;
-        }
-        if (isLogged && spill == null && refusal == null) {
-            refusal = replicaRefusal();
-        }
-        return refusal == null;
-    }
-
-    /** Returns which replica has no {@link Slices} and no spills, or null. */
-    @Nullable
-    String replicaRefusal() {
-        return context.admission().spillRefusal();
-    }
-
-    /** Fails a unit that this node would log, if a replica has no {@link Slices} and no spills. */
-    void requireAtReplicas() {
-        String replica = isLogged ? replicaRefusal() : null;
-        if (replica != null) {
-            throw new BatchTooLargeException(context.settings().maxHeapBytes(), replica);
-        }
+        return access.keyspace().store() instanceof DiskStore disk
+                && disk.corruption().files().isEmpty();
     }
 
     /** Completes the spill of a batch that is about to commit, if it has one. */

@@ -543,11 +543,14 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * Adds a command to the unit in the form that replicas and recovery execute: deterministic, with absolute times.
      */
     public void effect(int db, byte[]... args) {
-        if (mode.isStreaming() || access.isDryRun()) {
-            log.executed(args);
-        } else {
+        if (!mode.isStreaming() && !access.isDryRun()) {
             log.effect(db, args);
         }
+    }
+
+    /** Records that the batch stores the definition of a search index. */
+    public void indexDefined() {
+        log.indexDefined();
     }
 
     /** Counts the changes that commands have made, also in streaming mode. */

@@ -148,10 +148,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
     }
 
     private void commit(Keyspace current, Commit commit, Spill spilled) {
-        current.diskStore().commit(spilled, commit.rows(), () -> {
-            spill.requireAtReplicas(); // one may have connected meanwhile
-            current.commit(commit);
-        });
+        current.diskStore().commit(spilled, commit.rows(), () -> current.commit(commit));
         context.spilledWrites.increment();
     }
 
@@ -467,11 +464,9 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
     /**
      * Lets the unit that begins now {@linkplain #spillIfLarge spill}. After a {@link WouldBlockException}, the owner must
      * roll it back, commit, and run it again.
-     *
-     * @param isLogged whether this node logs the unit, rather than replays it
      */
-    public void allowSpill(boolean isLogged) {
-        spill.allow(isLogged, layout.isChanged());
+    public void allowSpill() {
+        spill.allow(layout.isChanged());
     }
 
     /** Keeps the rest of the unit from spilling, so that each of its further commands can be rolled back alone. */

@@ -435,9 +435,6 @@ final class MetaOverlay {
                 int expires = entry.addedExpires();
                 state.count(db, entry.key, entry.addedKeys(), expires);
                 addedExpires += Math.max(0, expires);
-                if (entry.row != null) {
-                    state.uses(MetaRow.encoding(entry.row));
-                }
             }
         }
         return addedExpires;

@@ -14,7 +14,6 @@ public final class Slices {
 
     private final CommandBatch batch;
     private long bytes;
-    private long collectedBytes; // the heap that all elements would take at once
 
     private long readBytes; // reserved for the large elements that the slice has read
 
@@ -28,15 +27,9 @@ public final class Slices {
         return elements < batch.needs.maxHeapBytes() / ELEMENT_BYTES;
     }
 
-    /** Returns whether every replica can delete any number of elements in one command. */
-    public static boolean areAtReplicas(CommandBatch batch) {
-        return batch.spill.replicaRefusal() == null;
-    }
-
     /** Adds an element to the slice, of which this many bytes were read. */
     public void add(long elementBytes) {
         bytes += ELEMENT_BYTES + elementBytes;
-        collectedBytes += ChangeBytes.ARGUMENT + elementBytes;
         if (elementBytes > BatchNeeds.SMALL_BYTES) {
             readBytes += BatchNeeds.ROW_COPIES * elementBytes;
         }
@@ -60,9 +53,6 @@ public final class Slices {
         batch.needs.heldBytes(Math.max(0, batch.needs.heldBytes() - readBytes));
         bytes = 0;
         readBytes = 0;
-        if (collectedBytes > batch.needs.maxHeapBytes()) {
-            batch.spill.requireAtReplicas();
-        }
         batch.spillIfLarge();
     }
 }

@@ -1,11 +1,9 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowBatch;
-import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.engine.rows.StorageException;
@@ -24,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   SYSTEM "applied":  format(1) offset(8) stream db(4) versions(8) n(1) n x ( db(1) keys(8) expires(8) )
- *   SYSTEM "layout":   format(1) id(40) has former(1) [ latest former id(40) its end(8) ]
+ *   SYSTEM "layout":   format(1) type(1) id(40) has former(1) [ latest former id(40) its end(8) ]
  *                      next namespace(4) databases(4) databases x namespace(4) {@link SlotImports}
  * </pre>
  *
@@ -35,15 +33,13 @@ import org.jspecify.annotations.Nullable;
  * <p>With more than 255 databases the applied row has format 2 and ends after the versions. Each database that was ever
  * used then has its own count row ({@link CountRows}), written when its counts change.
  *
- * <p>In cluster mode there is one database, and each hash slot is a namespace. The layout row then has format 3 and one
- * namespace per slot, the applied row has no counts (n = 0), and each slot has a count row. A <em>space</em> is a slot
- * in cluster mode and a database index otherwise.
+ * <p>In cluster mode there is one database, and each hash slot is a namespace. The layout row then has one namespace per
+ * slot, the applied row has no counts (n = 0), and each slot has a count row. A <em>space</em> is a slot in cluster mode
+ * and a database index otherwise.
  *
- * <p>In the disk store, which splits long meta rows, the layout row has format 4 instead of 2, and 5 instead of 3.
- *
- * <p>Once the rows have held a value of a module type, the layout format is higher by 4, and the code of the newest such
- * type follows it in one byte. Once they have held a collection that is {@linkplain Encoding#isPackedBySize packed by
- * size}, it is higher by 8.
+ * <p>The layout row is written in format 16, or 17 in cluster mode. Its type is the code of {@link ValueType#INDEX} once the
+ * rows have held the definition of a search index, and otherwise the preceding code. Earlier releases also wrote 2
+ * to 15, of which the odd ones are those of cluster mode. They differ only in that 2 to 5 and 10 to 13 have no type.
  *
  * <p><i>Guarded by the commit lock; {@link #offset}, {@link #keys} and {@link #expires} may be read by any thread.</i>
  */
@@ -65,18 +61,10 @@ public final class AppliedState {
      * The format of the layout row and thereby of all rows. Format 1 stored long collection members in full in row
      * keys.
      */
-    private static final byte LAYOUT_FORMAT = 2;
+    private static final byte LAYOUT_FORMAT = 16;
 
-    private static final byte SLOTS_FORMAT = 3;
-
-    /** Added to either format once the rows may be {@linkplain io.cairn.engine.rows.SplitRow split}. */
-    private static final byte SPLIT_FORMATS = 2;
-
-    /** Added to any of these formats once the rows may hold a module type. */
-    private static final byte MODULE_FORMATS = 4;
-
-    /** Added to any of these formats once the rows may hold a collection that is packed by size. */
-    private static final byte PACKED_BY_SIZE_FORMATS = 8;
+    private static final byte SLOTS_FORMAT = 17;
+    private static final byte OLDEST_LAYOUT_FORMAT = 2;
 
     private static final int ID_BYTES = 40;
 
@@ -92,9 +80,7 @@ public final class AppliedState {
     private final boolean hasSlots;
     private final @Nullable CountRows rows; // null if the applied row holds the counts
     private boolean layoutChanged = true;
-    private boolean hasSplitRows;
-    private boolean hasPackedBySize;
-    private volatile ValueType newestType = ValueType.BASELINE;
+    private volatile boolean mayHaveIndexes;
     private boolean hasAllCounts = true; // only a salvage does without some
 
     private AppliedState(WalIdentity identity, int[] namespaces, int nextNamespace, boolean hasSlots) {
@@ -136,54 +122,22 @@ public final class AppliedState {
         state.setPosition(offset, streamDb);
         state.versions = versions;
         state.imports = imports;
-        state.hasSplitRows = hasSplitRows;
-        state.hasPackedBySize = hasPackedBySize;
-        state.newestType = newestType;
+        state.mayHaveIndexes = mayHaveIndexes;
         for (int slot = 0; slot < keysOf.length; slot++) {
             state.count(slot, keysOf[slot], expiresOf[slot]);
         }
         return state;
     }
 
-    /**
-     * Sets the layout format according to whether the store splits long rows. The next write to the store includes it,
-     * so that no earlier release finds such a row under a format that it accepts.
-     */
-    public void storedIn(RowSink store) {
-        if (store.splitsRows() != hasSplitRows) {
-            hasSplitRows = store.splitsRows();
-            layoutChanged = true;
-        }
-    }
-
-    /** Returns the newest type that the rows may hold. */
-    public ValueType newestType() {
-        return newestType;
-    }
-
     /** Returns whether the rows may hold the definition of a search index. */
     public boolean mayHaveIndexes() {
-        return !ValueType.INDEX.isNewerThan(newestType);
+        return mayHaveIndexes;
     }
 
-    /** Records that the rows are about to hold a type, so that no release without that type opens them. */
-    public void uses(ValueType type) {
-        if (type.isNewerThan(newestType)) {
-            newestType = type;
-            layoutChanged = true;
-        }
-    }
-
-    /** Records that the rows are about to hold an encoding, so that no release without that encoding opens them. */
-    public void uses(Encoding encoding) {
-        usesPackedBySize(encoding.isPackedBySize());
-    }
-
-    private void usesPackedBySize(boolean uses) {
-        if (uses && !hasPackedBySize) {
-            hasPackedBySize = true;
-            layoutChanged = true;
-        }
+    /** Records that the rows are about to hold the definition of a search index. */
+    public void definesIndex() {
+        layoutChanged |= !mayHaveIndexes;
+        mayHaveIndexes = true;
     }
 
     /** Reserves a range of namespace numbers and returns the first. */
@@ -366,8 +320,9 @@ public final class AppliedState {
             count(space, part.keysOf(space), part.expiresOf(space));
         }
         part.imports().arriving().forEach(this::loading);
-        uses(part.newestType());
-        usesPackedBySize(part.hasPackedBySize);
+        if (part.mayHaveIndexes) {
+            definesIndex();
+        }
         versions = Math.max(versions, lastVersion);
     }
 
@@ -495,9 +450,9 @@ public final class AppliedState {
         String previous = identity.previousId();
         int[] all = namespaces;
         byte[] moves = imports.encode();
-        byte[] format = newestType == ValueType.BASELINE
-                ? new byte[] {layoutFormat(hasSlots, hasSplitRows, false, hasPackedBySize)}
-                : new byte[] {layoutFormat(hasSlots, hasSplitRows, true, hasPackedBySize), (byte) newestType.code()};
+        byte[] format = {
+            hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT, (byte) (ValueType.INDEX.code() - (mayHaveIndexes ? 0 : 1))
+        };
         ByteBuffer row = ByteBuffer.allocate(format.length
                 + ID_BYTES
                 + 1
@@ -525,8 +480,11 @@ public final class AppliedState {
     static AppliedState read(RowView view, byte[] applied, byte[] layout, int databases, boolean skipsCorrupt) {
         AppliedState state = decodeLayout(ByteBuffer.wrap(layout), databases);
         ByteBuffer row = ByteBuffer.wrap(applied);
-        boolean wereMany = row.get(0) == MANY_FORMAT;
-        requireFormat(row, "applied", wereMany ? MANY_FORMAT : FORMAT);
+        byte format = row.get();
+        boolean wereMany = format == MANY_FORMAT;
+        if (format != FORMAT && !wereMany) {
+            throw unknownFormat("applied", format, Byte.toString(FORMAT));
+        }
         state.offset = row.getLong();
         state.streamDb = row.getInt();
         state.versions = row.getLong();
@@ -558,12 +516,13 @@ public final class AppliedState {
     }
 
     private static AppliedState decodeLayout(ByteBuffer row, int databases) {
-        boolean hasPackedBySize = row.get(0) > layoutFormat(true, true, true, false);
-        boolean hasModules = row.get(0) > layoutFormat(true, true, false, hasPackedBySize);
-        boolean hasSplitRows = row.get(0) > layoutFormat(true, false, hasModules, hasPackedBySize);
-        boolean hasSlots = row.get(0) == layoutFormat(true, hasSplitRows, hasModules, hasPackedBySize);
-        requireFormat(row, "layout", layoutFormat(hasSlots, hasSplitRows, hasModules, hasPackedBySize));
-        int newestCode = hasModules ? row.get() & 0xFF : ValueType.BASELINE.code();
+        byte format = row.get();
+        if (format < OLDEST_LAYOUT_FORMAT || format > SLOTS_FORMAT) {
+            throw unknownFormat("layout", format, OLDEST_LAYOUT_FORMAT + " to " + SLOTS_FORMAT);
+        }
+        boolean hasSlots = format % 2 == 1;
+        boolean hasType = (format - OLDEST_LAYOUT_FORMAT) % 8 >= 4;
+        int newestCode = hasType ? row.get() & 0xFF : 0;
         if (newestCode > ValueType.NEWEST.code()) {
             throw new StorageException("the rows hold values of type " + newestCode
                     + ", which this version does not have: use the version of Cairn that wrote them");
@@ -593,24 +552,14 @@ public final class AppliedState {
                 previous == null ? WalIdentity.of(id) : WalIdentity.of(previous).continuedAs(id, previousEnd);
         AppliedState state = new AppliedState(identity, namespaces, nextNamespace, hasSlots);
         state.imports = SlotImports.decode(row);
-        state.layoutChanged = grown;
-        state.hasSplitRows = hasSplitRows;
-        state.hasPackedBySize = hasPackedBySize;
-        state.newestType = ValueType.of(newestCode);
+        state.layoutChanged = grown || format < LAYOUT_FORMAT;
+        state.mayHaveIndexes = newestCode >= ValueType.INDEX.code();
         return state;
     }
 
     /** The highest format of the layout row that this release writes. */
     public static int newestLayoutFormat() {
-        return layoutFormat(true, true, true, true);
-    }
-
-    private static byte layoutFormat(
-            boolean hasSlots, boolean hasSplitRows, boolean hasModules, boolean hasPackedBySize) {
-        return (byte) ((hasSlots ? SLOTS_FORMAT : LAYOUT_FORMAT)
-                + (hasSplitRows ? SPLIT_FORMATS : 0)
-                + (hasModules ? MODULE_FORMATS : 0)
-                + (hasPackedBySize ? PACKED_BY_SIZE_FORMATS : 0));
+        return SLOTS_FORMAT;
     }
 
     private static String id(ByteBuffer row) {
@@ -619,11 +568,8 @@ public final class AppliedState {
         return new String(id, StandardCharsets.US_ASCII);
     }
 
-    private static void requireFormat(ByteBuffer row, String name, byte known) {
-        byte format = row.get();
-        if (format != known) {
-            throw new StorageException("system row '" + name + "' has format " + format + ", this version reads "
-                    + known + ": use the version of Cairn that wrote it");
-        }
+    private static StorageException unknownFormat(String name, byte format, String known) {
+        return new StorageException("system row '" + name + "' has format " + format + ", this version reads " + known
+                + ": use the version of Cairn that wrote it");
     }
 }

@@ -1,7 +1,5 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.engine.entry.RequiredType;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.RowBatch;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -27,8 +25,8 @@ public interface Commit {
         /** Returns the database selected at the end, or -1 if no command has one. */
         int db();
 
-        /** Returns the newest type that the batch's commands {@linkplain RequiredType#of require}, also in replay. */
-        ValueType newestType();
+        /** Returns whether the batch may have stored the definition of a search index, also in replay. */
+        boolean definesIndex();
     }
 
     /** Returns the rows to write. */

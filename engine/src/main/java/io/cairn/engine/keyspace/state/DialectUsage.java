@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>The history stays empty until Redis sends a command that {@linkplain JsonDialect#mayAffect may depend on the
- *       dialect}, so most replicas of Redis remain readable by release 1.1. From then on it follows every change of the
+ *       dialect}, so most replicas of Redis never record one. From then on it follows every change of the
  *       stream's source.
  *   <li>A change is durable before the first command that it applies to is appended, and is visible by the time that a
  *       reader of the WAL can see that command.
@@ -32,29 +32,22 @@ public final class DialectUsage {
     private final Recorder recorder;
     private volatile DialectHistory history;
     private volatile @Nullable DialectHistory followed; // the source with which the history continues
-    private volatile long ambiguousEnd; // after the last command from Redis that may depend on the dialect
 
-    /** Starts with the recorded history. Its commands may be anywhere in the WAL up to its end. */
-    public DialectUsage(DialectHistory recorded, LongSupplier walStart, long walEnd, Recorder recorder) {
+    /** Starts with the recorded history. */
+    public DialectUsage(DialectHistory recorded, LongSupplier walStart, Recorder recorder) {
         this.history = recorded;
         this.walStart = walStart;
         this.recorder = recorder;
-        this.ambiguousEnd = Math.min(recorded.endOfRedis(), walEnd);
     }
 
     /** Returns the usage of a keyspace that has no WAL. */
     static DialectUsage unrecorded() {
-        return new DialectUsage(DialectHistory.NONE, () -> 0, 0, history -> {});
+        return new DialectUsage(DialectHistory.NONE, () -> 0, history -> {});
     }
 
     /** Returns the history. */
     public DialectHistory history() {
         return history;
-    }
-
-    /** Returns whether release 1.1 could misread the WAL after an offset. */
-    public boolean isAmbiguousAfter(long offset) {
-        return offset < ambiguousEnd;
     }
 
     /** Must be called before this node appends its own commands. */
@@ -68,19 +61,9 @@ public final class DialectUsage {
      * @param source the history of that stream
      * @param isAmbiguous whether a command of the record may depend on the dialect
      */
-    public void receive(DialectHistory source, boolean isAmbiguous, LongSupplier walEnd, Runnable append) {
-        long from = walEnd.getAsLong();
-        follow(source, isAmbiguous, from);
-        if (!isAmbiguous || history.endOfRedis() <= from) {
-            append.run();
-            return;
-        }
-        ambiguousEnd = Long.MAX_VALUE;
-        try {
-            append.run();
-        } finally {
-            ambiguousEnd = walEnd.getAsLong();
-        }
+    public void receive(DialectHistory source, boolean isAmbiguous, long walEnd, Runnable append) {
+        follow(source, isAmbiguous, walEnd);
+        append.run();
     }
 
     private void follow(DialectHistory source, boolean isAmbiguous, long walEnd) {

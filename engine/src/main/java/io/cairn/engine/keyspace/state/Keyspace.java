@@ -83,7 +83,6 @@ public final class Keyspace implements AutoCloseable {
     /** Creates a keyspace over an open store and WAL. {@code wal} is null if the memory engine runs without one. */
     public Keyspace(RowStore store, @Nullable CommitLog wal, AppliedState state) {
         this(store, wal, state, new Versions(state.versions()), new AtomicReference<>(), new CommitLock());
-        state.storedIn(store);
         earlyVersions.markUnknown();
     }
 
@@ -182,16 +181,6 @@ public final class Keyspace implements AutoCloseable {
         return disk != null && disk.exceedsRowCache() && trustsHints();
     }
 
-    /** Returns the record of the module types in use. */
-    public TypeUsage types() {
-        return appender.types();
-    }
-
-    /** Sets {@link #types()}, before any command is executed. */
-    public void types(TypeUsage known) {
-        appender.types(known);
-    }
-
     /** Returns the record of the JSON dialects in the WAL. */
     public DialectUsage dialects() {
         return appender.dialects();
@@ -210,7 +199,6 @@ public final class Keyspace implements AutoCloseable {
         Keyspace same = new Keyspace(store, other, state, versions, liveSize, commitLock);
         same.divergence = divergence;
         same.status.inherit(status);
-        same.types(types().restartedAt(other.end()));
         same.dialects(dialects());
         return same;
     }
@@ -236,7 +224,6 @@ public final class Keyspace implements AutoCloseable {
         same.divergence = divergence;
         same.hints = hints;
         same.appliedBound = appliedBound;
-        same.types(types());
         same.dialects(dialects());
         return same;
     }
@@ -517,7 +504,9 @@ public final class Keyspace implements AutoCloseable {
         steps.at(Step.BEFORE_ROWS);
 
         commit.count(state);
-        state.uses(commit.log().newestType());
+        if (commit.log().definesIndex()) {
+            state.definesIndex();
+        }
         commit.begins();
         try {
             stateRows.write(commit.rows(), commitWriter);

@@ -28,11 +28,6 @@ public final class SpilledWrites {
                 .toList();
     }
 
-    /** Returns the offset after the last one, or -1. */
-    public long end() {
-        return writes.isEmpty() ? -1 : writes.get(0).to();
-    }
-
     /** Returns whether a replica with this applied offset is working on one of them. */
     public boolean isAtOne(long applied) {
         return writes.stream().anyMatch(write -> write.from() <= applied && applied < write.to());

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.OutcomeUnknownException;
 import io.cairn.engine.rows.Refusal;
@@ -16,7 +15,7 @@ import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * The only writer of a keyspace's WAL. On a primary it appends the record of each commit, and on a replica the primary's
- * stream, which is applied later. Before an append it records the types and dialects that the WAL is about to contain.
+ * stream, which is applied later. Before an append it records the dialects that the WAL is about to contain.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -34,21 +33,12 @@ public final class WalAppender {
     private boolean selects; // forces a SELECT in the next record that needs one; guarded by the commit lock
     private volatile long failedAt = -1; // the end of the WAL when an append last failed
     private volatile long appendingSinceNanos = NOT_APPENDING; // of a commit
-    private volatile TypeUsage types = TypeUsage.unrecorded();
     private volatile DialectUsage dialects = DialectUsage.unrecorded();
 
     WalAppender(CommitLog wal, AppliedState state, WriteStatus status) {
         this.wal = wal;
         this.state = state;
         this.status = status;
-    }
-
-    TypeUsage types() {
-        return types;
-    }
-
-    void types(TypeUsage known) {
-        types = known;
     }
 
     DialectUsage dialects() {
@@ -108,7 +98,6 @@ public final class WalAppender {
                         "MISCONF the WAL ends at " + wal.end() + ", but the applied offset is " + state.offset());
             }
             dialects.lead(state.offset());
-            types.begin(commit.log().newestType());
             end = wal.append(prefix, commit.log().parts(), dbAfter(commit), commit.nowMillis());
             selects &= firstDb < 0;
             return end;
@@ -116,7 +105,6 @@ public final class WalAppender {
             throw refusal(e);
         } finally {
             appendingSinceNanos = NOT_APPENDING;
-            types.end(commit.log().newestType(), end);
             appendLock.unlock();
         }
     }
@@ -141,8 +129,8 @@ public final class WalAppender {
      * @param dbAfter the database that the stream has selected after them
      * @throws StorageException if the append fails; none of the units is in the WAL then
      */
-    public void receive(ByteBuffer units, ValueType newestType, int dbAfter, long wallMillis) {
-        toLog(newestType, log -> log.append(units, dbAfter, wallMillis));
+    public void receive(ByteBuffer units, int dbAfter, long wallMillis) {
+        toLog(log -> log.append(units, dbAfter, wallMillis));
     }
 
     /** Appends part of a unit that is too large to buffer, see {@link Wal#appendPart}. */
@@ -151,8 +139,8 @@ public final class WalAppender {
     }
 
     /** Completes the parts as one record. */
-    public void completeParts(ValueType newestType, int dbAfter, long wallMillis) {
-        toLog(newestType, log -> log.completeParts(dbAfter, wallMillis));
+    public void completeParts(int dbAfter, long wallMillis) {
+        toLog(log -> log.completeParts(dbAfter, wallMillis));
     }
 
     /** Discards the parts of an incomplete record. */
@@ -172,17 +160,6 @@ public final class WalAppender {
 
     private interface LogWork {
         void on(Wal log) throws IOException;
-    }
-
-    private void toLog(ValueType newestType, LogWork work) {
-        toLog(log -> {
-            types.begin(newestType);
-            try {
-                work.on(log);
-            } finally {
-                types.end(newestType, log.end());
-            }
-        });
     }
 
     private void toLog(LogWork work) {

@@ -1,16 +1,13 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.engine.entry.ValueType;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a writer may write now, or must wait for the disk, the replicas or eviction.
@@ -65,11 +62,9 @@ public final class WriteAdmission {
     private final Predicate<Writer> areIndexesBehind;
     private volatile BooleanSupplier pauseCheck = () -> false;
     private volatile BooleanSupplier throttleCheck = () -> false;
-    private volatile Function<ValueType, @Nullable String> typeCheck = type -> null;
-    private volatile Supplier<@Nullable String> spillCheck = () -> null;
     private volatile long reservedDiskBytes;
     private volatile LongSupplier capacity = () -> Long.MAX_VALUE;
-    private final List<Object> defaultChecks = List.of(pauseCheck, throttleCheck, typeCheck);
+    private final List<Object> defaultChecks = List.of(pauseCheck, throttleCheck);
     private volatile boolean isBeingWired;
 
     /** Creates the admission for whichever keyspace is the current one. */
@@ -94,9 +89,8 @@ public final class WriteAdmission {
      * @throws IllegalStateException if a check has not been set
      */
     public void endWiring() {
-        if (!Collections.disjoint(defaultChecks, List.of(pauseCheck, throttleCheck, typeCheck))) {
-            throw new IllegalStateException(
-                    "writes cannot be admitted before the pause, throttle and type checks are set");
+        if (!Collections.disjoint(defaultChecks, List.of(pauseCheck, throttleCheck))) {
+            throw new IllegalStateException("writes cannot be admitted before the pause and throttle checks are set");
         }
         isBeingWired = false;
     }
@@ -146,26 +140,6 @@ public final class WriteAdmission {
     /** Sets the check whether the replicas apply the WAL too slowly. It must not block. */
     public void throttleCheck(BooleanSupplier check) {
         throttleCheck = check;
-    }
-
-    /** Returns why the commands of a type must not be logged now, as an error reply, or null if they may be. */
-    public @Nullable String refusal(ValueType type) {
-        return type.isNewerThan(ValueType.BASELINE) ? typeCheck.apply(type) : null;
-    }
-
-    /** Sets the check whether all replicas support a module type. It must not block. */
-    public void typeCheck(Function<ValueType, @Nullable String> check) {
-        typeCheck = check;
-    }
-
-    /** Returns which replica could not apply a write that exceeds the heap, with the remedy, or null if all could. */
-    public @Nullable String spillRefusal() {
-        return spillCheck.get();
-    }
-
-    /** Sets the source of {@link #spillRefusal}. */
-    public void spillCheck(Supplier<@Nullable String> check) {
-        spillCheck = check;
     }
 
     /** Returns the free disk space that temporary files must leave, so that other writes stay admitted. */

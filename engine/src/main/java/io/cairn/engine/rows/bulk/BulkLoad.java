@@ -143,11 +143,6 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     }
 
     @Override
-    public boolean splitsRows() {
-        return true;
-    }
-
-    @Override
     public void write(RowBatch rows) {
         own.write(rows);
     }
@@ -188,11 +183,6 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         @Override
         public RowBatch newBatch() {
             return batch;
-        }
-
-        @Override
-        public boolean splitsRows() {
-            return true;
         }
 
         /** Only reports failures, because rows are consumed as soon as they are put into the batch. */

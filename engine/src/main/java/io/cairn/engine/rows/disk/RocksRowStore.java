@@ -386,11 +386,6 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public boolean splitsRows() {
-        return true;
-    }
-
-    @Override
     public void write(RowBatch batch) {
         touch(batch);
         writing.lock();

@@ -202,8 +202,7 @@ public final class SortedSetEdit {
     public boolean removeByCopy(Scored lowest, long removed) {
         if (row == null
                 || packed != null
-                || removed < Math.max(MIN_ABANDONED, ABANDONED_PER_COPY * (count - removed))
-                || !Slices.areAtReplicas(batch)) {
+                || removed < Math.max(MIN_ABANDONED, ABANDONED_PER_COPY * (count - removed))) {
             return false;
         }
         long first = SortedSets.rank(batch, row, lowest.member());

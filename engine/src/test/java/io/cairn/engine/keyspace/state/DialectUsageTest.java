@@ -23,11 +23,11 @@ class DialectUsageTest {
     private long walEnd;
 
     private DialectUsage usage(String history) {
-        return new DialectUsage(DialectHistory.parse(history), () -> walStart, walEnd, next -> recorded.add("" + next));
+        return new DialectUsage(DialectHistory.parse(history), () -> walStart, next -> recorded.add("" + next));
     }
 
     private void receive(DialectUsage usage, DialectHistory source, boolean isAmbiguous) {
-        usage.receive(source, isAmbiguous, () -> walEnd, () -> walEnd += 100);
+        usage.receive(source, isAmbiguous, walEnd, () -> walEnd += 100);
     }
 
     @Test
@@ -35,11 +35,8 @@ class DialectUsageTest {
         DialectUsage usage = usage("");
         receive(usage, DialectHistory.NONE, true);
         receive(usage, REDIS, false);
-        assertFalse(usage.isAmbiguousAfter(0));
         receive(usage, REDIS, true);
         receive(usage, REDIS, false);
-        assertTrue(usage.isAmbiguousAfter(299));
-        assertFalse(usage.isAmbiguousAfter(300));
         usage.lead(walEnd);
         walStart = walEnd = 500;
         receive(usage, DialectHistory.parse("10:redis,550:early-redis"), false);
@@ -50,7 +47,6 @@ class DialectUsageTest {
     void replacesWhatLiesBeyondATruncatedWal() {
         walEnd = 300;
         DialectUsage usage = usage("100:redis,400:cairn-1.1");
-        assertTrue(usage.isAmbiguousAfter(299));
         receive(usage, REDIS, true);
         assertEquals(JsonDialect.REDIS, usage.history().at(400));
         assertEquals(JsonDialect.CAIRN_1_1, usage.history().at(99));
@@ -58,7 +54,7 @@ class DialectUsageTest {
 
     @Test
     void appendsNothingIfTheDialectCannotBeRecorded() {
-        DialectUsage usage = new DialectUsage(DialectHistory.NONE, () -> 0, 0, next -> {
+        DialectUsage usage = new DialectUsage(DialectHistory.NONE, () -> 0, next -> {
             throw new IOException("full");
         });
         assertThrows(StorageException.class, () -> receive(usage, REDIS, true));

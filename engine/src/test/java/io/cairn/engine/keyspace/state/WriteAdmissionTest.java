@@ -129,10 +129,9 @@ final class WriteAdmissionTest {
     void admitsNoWriterUntilAllChecksAreWired() {
         admission.beginWiring();
         admission.pauseCheck(() -> false);
-        admission.throttleCheck(() -> false);
         assertThrows(IllegalStateException.class, admission::endWiring);
         assertWaiting(Writer.values());
-        admission.typeCheck(type -> null);
+        admission.throttleCheck(() -> false);
         admission.endWiring();
         assertWaiting();
     }

@@ -473,16 +473,16 @@ final class SplitRowsTest {
     }
 
     @Test
-    void raisesTheLayoutFormatOnlyOnDisk() {
+    void splitsOnlyOnDiskUnderTheSameLayoutFormat() {
         set(KEY, string(1000, 1, LATER));
         bench.commit();
-        assertEquals(2, layoutFormat());
+        assertEquals(16, layoutFormat());
         assertFalse(SplitRow.isHead(Objects.requireNonNull(bench.batch.readHead(0, KEY))));
         reopen();
-        assertEquals(2, layoutFormat());
+        assertEquals(16, layoutFormat());
         set(KEY, string(1000, 1, LATER));
         bench.commit();
-        assertEquals(4, layoutFormat());
+        assertEquals(16, layoutFormat());
     }
 
     private int layoutFormat() {

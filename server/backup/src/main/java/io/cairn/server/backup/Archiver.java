@@ -3,7 +3,6 @@ package io.cairn.server.backup;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.DialectUsage;
@@ -600,14 +599,12 @@ final class Archiver {
 
     private Progress send(Wal wal, DialectHistory dialects, Progress known, long to) throws IOException {
         Path written = workDir.resolve("part.new");
-        ValueType newestType = engine.keyspace().types().newestAfter(known.end().offset());
         LogPart part = LogPart.write(
                 written,
                 wal,
                 known.history(),
                 known.end(),
                 to,
-                newestType,
                 dialects,
                 node.origin(wal),
                 node.coverage().outages());

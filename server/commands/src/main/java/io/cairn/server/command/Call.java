@@ -224,7 +224,7 @@ public final class Call {
     public void propagate(int inDb, byte[]... effect) {
         changed = true;
         propagated = true;
-        log(inDb, effect);
+        batch.effect(inDb, effect);
     }
 
     /** Like {@link #propagate(byte[]...)}, for effects that grow with a collection. It reserves heap for their encoding. */
@@ -236,14 +236,6 @@ public final class Call {
             ofEffects.addNew(heapBytes(effect));
         }
         propagate(effect);
-    }
-
-    private void log(int inDb, byte[][] effect) {
-        String refusal = batch.mode().refusesEffect(effect);
-        if (refusal != null) {
-            throw new CommandException(refusal);
-        }
-        batch.effect(inDb, effect);
     }
 
     /** Refuses a value that the node could never hold, although it may take little space while it is sparse. */
@@ -346,7 +338,7 @@ public final class Call {
             batch.changed(changes < 0 ? 1 : changes);
         }
         if (changed && !propagated) {
-            log(db, respelled == null ? args : respelled);
+            batch.effect(db, respelled == null ? args : respelled);
         }
     }
 

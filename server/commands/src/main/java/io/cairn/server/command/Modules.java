@@ -1,6 +1,5 @@
 package io.cairn.server.command;
 
-import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -29,7 +28,8 @@ public final class Modules {
 
     /** The name of the module to which a command belongs, or an empty string. */
     public static String of(String command) {
-        return RequiredType.of(command.getBytes(StandardCharsets.US_ASCII)).module();
+        ValueType type = ValueType.ofCommand(command.getBytes(StandardCharsets.US_ASCII));
+        return type == null ? "" : type.module();
     }
 
     /** The list of modules in the replies of MODULE LIST and HELLO. */

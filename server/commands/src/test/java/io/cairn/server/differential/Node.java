@@ -206,7 +206,7 @@ public final class Node implements Subject {
         CommittableBatch.Mark mark = batch.mark();
         batch.beginUnit(command.is(Flag.WRITE));
         if (batch.loadedKeys() == 0 && !batch.hasEffects()) {
-            batch.allowSpill(true);
+            batch.allowSpill();
         }
         try {
             Call call = new Call(batch, db, args, client);

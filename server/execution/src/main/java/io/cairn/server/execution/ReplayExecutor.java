@@ -1,6 +1,5 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -175,7 +174,7 @@ public final class ReplayExecutor implements CommandExecutor {
 
     /** Redis also replicates its dictionaries and suggestions, which no index and no supported command depends on. */
     private boolean skipsSearchCommand(byte[][] args) {
-        if (RequiredType.of(args[0]) != ValueType.INDEX) {
+        if (ValueType.ofCommand(args[0]) != ValueType.INDEX) {
             return false;
         }
         String name = new String(args[0], StandardCharsets.US_ASCII).toUpperCase(Locale.ROOT);

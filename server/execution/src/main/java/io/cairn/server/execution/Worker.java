@@ -297,7 +297,7 @@ public final class Worker implements Committer {
                     || (requirements.runsScript(session, entry)
                             && transactions.isPrimary()
                             && !batch.mode().lacksReplicas()));
-            batch.allowSpill(true);
+            batch.allowSpill();
             if (isMonitored && MonitorFeed.isReportedFirst(entry)) {
                 MonitorFeed.report(batch, session, entry, args);
                 isMonitored = false;

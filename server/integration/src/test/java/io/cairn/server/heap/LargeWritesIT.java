@@ -7,13 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
-import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.FaultyDisk;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -248,30 +250,52 @@ class LargeWritesIT {
         }
     }
 
+    /** The successor has never met the absent member, and accepts the write only if its primary has vouched for that. */
     @Test
-    void anEarlierReleaseInAChainMakesThePrimaryRefuseItAndLaterGetsAFullResync() throws Exception {
-        Node primary = filled(limited());
-        Node middle = testbed.add(Program.IN_PROCESS).startAsReplicaOf(primary);
-        Node earlier = testbed.add(Program.IN_PROCESS).start();
-        CapabilityFilter toMiddle = testbed.closeLater(new CapabilityFilter(middle.port(), "large-writes"));
-        CapabilityFilter toPrimary = testbed.closeLater(new CapabilityFilter(primary.port(), "large-writes"));
-        for (Node named : List.of(middle, earlier)) {
-            earlier.call("REPLICAOF", "127.0.0.1", (named == middle ? toMiddle : toPrimary).port());
-            Await.awaitText(
-                    named.address(),
-                    () -> String.valueOf(primary.server().context().admission().spillRefusal()));
-            for (Object[] removal : List.of(REMOVAL, new Object[] {"ZREMRANGEBYRANK", "z", 1, -1})) {
-                String reply = primary.reply(removal);
-                assertTrue(reply.contains("write batch too large") && reply.contains(named.address()), reply);
-            }
-            assertMembers(MEMBERS, primary);
+    @Tag("full")
+    void thePreviousReleaseAcceptsItAndJsonAsTheSuccessorOfThisOne() throws Exception {
+        Program former = PreviousRelease.program().withOptions(SMALL_HEAP);
+        NodeGroup nodes = testbed.add(
+                List.of(Program.IN_PROCESS, former, Program.IN_PROCESS),
+                Presets.group(Presets.NEVER_MILLIS, Presets.patient(1)));
+        StandaloneGroup group = StandaloneGroup.create(nodes.start());
+        Node primary = filled(group.awaitHealthy());
+        assertEquals(nodes.get(0), primary);
+        assertEquals("OK", primary.reply("JSON.SET", "first", "$", "{}"));
+        nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
+        nodes.get(2).stop();
+        Node successor = nodes.get(1);
+        assertEquals("OK", successor.reply("GROUP", "FAILOVER"));
+        successor.awaitReply("OK", "SET", "elected", 1);
+
+        assertEquals(REMOVED, successor.reply(REMOVAL));
+        assertEquals("1", Await.field(successor.text("INFO", "all"), "spilled_writes"));
+        assertEquals("OK", successor.reply("JSON.SET", "second", "$", "{}"));
+        Await.awaitInSync(successor::info, primary::info);
+    }
+
+    @Test
+    void aRestartedPrimaryAcceptsItAndTheFirstJsonWriteWhileAMemberIsAbsent() throws Exception {
+        NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, Presets.patient(1));
+        Node primary = nodes.get(0).start();
+        for (Node replica : nodes.without(primary)) {
+            replica.startAsReplicaOf(primary);
         }
-        Await.awaitInSync(primary::info, earlier::info);
-        earlier.stop();
-        primary.awaitReply(REMOVED, REMOVAL);
-        earlier.start("--replicaof", "127.0.0.1", Integer.toString(toPrimary.port()));
-        primary.awaitInfo("psync_unsupported_type:1");
-        Await.awaitInSync(primary::info, earlier::info);
-        assertMembers(KEPT, earlier);
+        primary.awaitInfo("quorum_members:3");
+        filled(primary);
+        nodes.get(2).stop();
+        primary.stop();
+        primary.start().server().context().configure(settings -> settings.withMaxHeapBytes(6 << 20));
+        primary.awaitReply("OK", "SET", "elected", 1);
+
+        assertEquals(
+                List.of(REMOVED, "OK"), List.of(primary.reply(REMOVAL), primary.reply("JSON.SET", "first", "$", "{}")));
+        assertEquals(1, primary.server().context().spilledWrites());
+        assertEquals("3", primary.field("quorum_members"));
+
+        Node absent = nodes.get(2).startAsReplicaOf(primary);
+        Await.awaitInSync(primary::info, absent::info);
+        assertMembers(KEPT, absent);
+        assertEquals("{}", absent.reply("JSON.GET", "first"));
     }
 }

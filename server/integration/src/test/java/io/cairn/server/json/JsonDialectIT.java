@@ -11,12 +11,9 @@ import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
-import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -99,7 +96,7 @@ class JsonDialectIT {
             JsonPeers.send(primary, "JSON.MSET a $ [1] b $ [1] a $ [2]");
             JsonPeers.send(primary, "JSON.NUMINCRBY a $[-1] 1");
             awaitApplied(primary, client);
-            assertTrue(current(replica).startsWith("cairn 2 "), "release 1.1 can still open it");
+            assertTrue(current(replica).startsWith("cairn 2 "), current(replica));
             try (RunningServer chained = replicaOf(replica.port(), "--archive-dir", archive.toString());
                     RespClient copy = new RespClient(chained.port())) {
                 awaitApplied(primary, copy);
@@ -115,7 +112,7 @@ class JsonDialectIT {
                 assertAsRedis(client);
                 assertAsRedis(copy);
                 assertEquals("", field(client, "diverged_command"));
-                assertTrue(current(chained).matches("cairn 3 .* ReJSON-RL \\d+:redis"), current(chained));
+                assertTrue(current(chained).matches("cairn 3 .* ft_index0 \\d+:redis"), current(chained));
                 LiveDirectory.copy(replica.directory(), path.resolve("killed"));
 
                 copy.succeed("REPLICAOF", "NO", "ONE");
@@ -131,7 +128,7 @@ class JsonDialectIT {
                 copy.succeed("BACKUP", "FLUSH");
             }
         }
-        assertTrue(hasPart(archive, "cairn log 4\n"), "release 1.1 refuses the archive");
+        assertTrue(hasPart(archive, "cairn log 4\n"));
         CommandRun.of("salvage", path.resolve("killed"), path.resolve("salvaged"))
                 .exited(0);
         CommandRun.of("backup", "restore", archive, path.resolve("restored")).exited(0);
@@ -161,7 +158,7 @@ class JsonDialectIT {
                 awaitApplied(primary, copy);
                 assertAsRedis(copy);
                 assertEquals(documents(copy, "redis"), documents(copy, "copied"));
-                assertTrue(current(chained).matches("cairn 3 .* ReJSON-RL \\d+:redis"), current(chained));
+                assertTrue(current(chained).matches("cairn 3 .* ft_index0 \\d+:redis"), current(chained));
             }
         }
     }
@@ -188,8 +185,7 @@ class JsonDialectIT {
             assertEquals(WRITES.stream().map(Write::early).toList(), documents(client, "early"));
             assertEquals("", field(client, "diverged_command"));
 
-            // Release 1.1 may have followed the same Redis, with other results.
-            assertEquals(List.of("PSYNC", "?", "-1"), JsonPeers.acceptAsRelease11(primary, ID));
+            JsonPeers.acceptAsCairn(primary, "c".repeat(40));
             sendWrites(primary, "cairn");
             Await.await("the second snapshot", () -> client.call("JSON.GET", "cairn0") != null);
             awaitApplied(primary, client);
@@ -210,7 +206,6 @@ class JsonDialectIT {
         }
     }
 
-    /** The history of the replaced WAL would make the replica discard the snapshot at its next connection. */
     @Test
     void forgetsTheDialectsWhenASnapshotIsInstalled() throws IOException {
         try (ScriptedPrimary primary = new ScriptedPrimary();
@@ -220,10 +215,9 @@ class JsonDialectIT {
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
             assertTrue(current(replica).startsWith("cairn 3 "), current(replica));
-            assertEquals(List.of("PSYNC", "?", "-1"), JsonPeers.acceptAsIdleRelease11(primary, ID, 5000));
+            JsonPeers.acceptAsIdleCairn(primary, "b".repeat(40), 5000);
             awaitApplied(primary, client);
             assertTrue(current(replica).startsWith("cairn 2 "), current(replica));
-            assertEquals(List.of("PSYNC", ID, "5001"), JsonPeers.acceptAsRelease11(primary, ID));
         }
     }
 
@@ -241,7 +235,7 @@ class JsonDialectIT {
                     () -> CommandRun.of("backup", "take", "-p", replica.port()).status() == 0);
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
-            JsonPeers.acceptAsIdleRelease11(primary, "b".repeat(40), 5000);
+            JsonPeers.acceptAsIdleCairn(primary, "b".repeat(40), 5000);
             awaitApplied(primary, client);
             Await.await("the flush", () -> !(client.call("BACKUP", "FLUSH") instanceof RespClient.Failure));
         }
@@ -311,34 +305,6 @@ class JsonDialectIT {
             sendWrites(primary, "redis");
             awaitApplied(primary, client);
             assertAsRedis(client);
-        }
-    }
-
-    @Test
-    void sendsRelease11NoCommandThatItCouldMisread() throws IOException {
-        try (ScriptedPrimary primary = new ScriptedPrimary();
-                RunningServer replica = replicaOf(primary.port());
-                RespClient client = new RespClient(replica.port());
-                Socket earlier = new Socket(InetAddress.getLoopbackAddress(), replica.port());
-                RawClient again = replica.connect()) {
-            JsonPeers.acceptAsRedis(primary, 80604, ID);
-            awaitApplied(primary, client);
-            String[] hello = {"REPLCONF", "capa", "types:7", "capa", "former-ids"};
-            String psync = RawClient.request("PSYNC", ID, Long.toString(primary.offset() + 1));
-            earlier.setSoTimeout(Await.PATIENCE_MILLIS);
-            earlier.getOutputStream().write((RawClient.request(hello) + psync).getBytes(StandardCharsets.US_ASCII));
-            Await.awaitInfo(client, "state=online");
-            JsonPeers.send(primary, "JSON.SET k $ [[1,2]]");
-            StringBuilder received = new StringBuilder();
-            while (received.indexOf("[[1,2]]") < 0) {
-                received.append((char) earlier.getInputStream().read());
-            }
-            JsonPeers.send(primary, "JSON.DEL k $[?@[*]!=1]");
-            assertEquals("\r\n", new String(earlier.getInputStream().readAllBytes(), StandardCharsets.US_ASCII));
-            awaitApplied(primary, client);
-            again.call(hello);
-            again.send(RawClient.request("PSYNC", ID, Long.toString(primary.offset() + 1)));
-            Await.awaitInfo(client, "psync_unsupported_type:1");
         }
     }
 

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.Function;
 
-/** Lets a {@link ScriptedPrimary} act as Redis or Valkey with the JSON module, or as release 1.1. */
+/** Lets a {@link ScriptedPrimary} act as Redis or Valkey with the JSON module, or as Cairn. */
 final class JsonPeers {
     /** An RDB file without a checksum, in which the key {@code saved} is the document [1] in encoding 3. */
     private static final String RDB =
@@ -32,18 +32,20 @@ final class JsonPeers {
         accept(primary, id, words -> words.contains("modules") ? modules : words.contains("version") ? REFUSED : OK);
     }
 
-    /** Like {@link #accept(ScriptedPrimary, boolean, String)}, for release 1.1 of Cairn. Returns the replica's PSYNC. */
-    static List<String> acceptAsRelease11(ScriptedPrimary primary, String id) throws IOException {
-        List<String> psync = acceptAsIdleRelease11(primary, id, 0);
+    /** Like {@link #accept(ScriptedPrimary, boolean, String)}, for a Cairn primary. Returns the replica's PSYNC. */
+    static List<String> acceptAsCairn(ScriptedPrimary primary, String id) throws IOException {
+        List<String> psync = acceptAsIdleCairn(primary, id, 0);
         send(primary, "SELECT 0");
         return psync;
     }
 
-    /** Like {@link #acceptAsRelease11}, with a snapshot at an offset that no command follows. */
-    static List<String> acceptAsIdleRelease11(ScriptedPrimary primary, String id, long snapshotOffset)
-            throws IOException {
+    /** Like {@link #acceptAsCairn}, with a snapshot at an offset that no command follows. */
+    static List<String> acceptAsIdleCairn(ScriptedPrimary primary, String id, long snapshotOffset) throws IOException {
         return primary.accept(
-                id, snapshotOffset, RDB, words -> words.contains("former-ids") ? "+OK " + id + "\r\n" : OK);
+                id,
+                snapshotOffset,
+                RDB,
+                words -> words.contains("protocol=2") ? "+OK " + id + " json-dialects= protocol=2\r\n" : OK);
     }
 
     private static void accept(ScriptedPrimary primary, String id, Function<List<String>, String> replies)

@@ -113,7 +113,7 @@ class JsonReplayIT {
         try (ScriptedPrimary primary = new ScriptedPrimary();
                 RunningServer replica = replicaOf(primary);
                 RespClient client = new RespClient(replica.port())) {
-            JsonPeers.acceptAsRelease11(primary, ID);
+            JsonPeers.acceptAsCairn(primary, ID);
             String bottom = "{`n`:1,`x`:0,`b`:[0,1,2],`s`:" + text + "}";
             JsonPeers.send(primary, "JSON.SET deep $ {`a`:[" + down + bottom + up + "],`x`:0,`n`:5}");
             JsonPeers.send(primary, "JSON.NUMINCRBY deep $..n 1");

@@ -15,7 +15,6 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;
-import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
@@ -270,12 +269,9 @@ final class ParallelReadsIT {
     void scansInKeyOrderReadInParallel() throws IOException {
         send(numbered("XADD s# 1-1 f #", MEMBERS));
         try (RunningServer replica = start();
-                CapabilityFilter link = new CapabilityFilter(server.port(), "version-order");
                 RespClient other = new RespClient(replica.port())) {
-            assertParallel("full resync", "scan-read-.*", () -> {
-                other.succeed("REPLICAOF", "127.0.0.1", link.port());
-                awaitInSync(client, other);
-            });
+            other.succeed("REPLICAOF", "127.0.0.1", server.port());
+            awaitInSync(client, other);
             assertParallel(
                     "check-replicas",
                     "scan-read-.*",

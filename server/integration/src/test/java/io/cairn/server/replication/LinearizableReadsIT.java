@@ -225,32 +225,6 @@ final class LinearizableReadsIT {
         }
     }
 
-    /** The replica's handshake passes through a filter that hides the capability, as if it were an earlier release. */
-    @Test
-    void aReplicaWithoutTheCapabilityConfirmsWritesButNoReads() throws IOException {
-        try (RunningServer primary = RunningServer.start(ON);
-                CapabilityFilter filter = new CapabilityFilter(primary.port(), "read-probes");
-                RunningServer earlier = RunningServer.start("--replicaof", "127.0.0.1", "" + filter.port());
-                RawClient admin = primary.connect();
-                RawClient reader = primary.connect()) {
-            assertEquals(
-                    OK, call(admin, "CONFIG SET min-replicas-ack-timeout " + LONG + " min-replicas-max-lag " + LONG));
-            Await.awaitText(OK, () -> call(admin, "SET k v"));
-            send(reader, "GET k");
-            admin.await("clients", "clients_waiting_for_replicas:1");
-            admin.await("replication", "quorum_holds_reads:1");
-            assertEquals(OK, call(admin, "SET k v"));
-            String info = call(admin, "INFO replication");
-            assertTrue(info.contains("port=" + earlier.port()) && info.contains("counts=yes,probes=no"), info);
-            assertEquals("0", Await.field(info, "read_probes_sent"));
-            assertFalse(reader.isAnswered());
-            try (RunningServer upgraded = RunningServer.start("--replicaof", "127.0.0.1", "" + primary.port())) {
-                assertEquals(VALUE, reader.reply(), "replica " + upgraded.port() + " confirms the read");
-                admin.await("replication", "quorum_holds_reads:0");
-            }
-        }
-    }
-
     @Test
     void anExpiredKeyReappearsAfterAClockStepOnlyUntilItIsDeleted() throws IOException {
         TestClock clock = TestClock.running();

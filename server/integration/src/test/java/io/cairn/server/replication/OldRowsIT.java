@@ -213,7 +213,6 @@ final class OldRowsIT {
         assertEquals(0, number(primary, "wal_start"));
     }
 
-    /** Each release gets old rows that it does not know, or lacks some that it knows. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void aLaggingReplicaCatchesUpWithThePreviousReleaseOnEitherSide(boolean isPrimaryFormer) throws IOException {
@@ -232,9 +231,7 @@ final class OldRowsIT {
         Await.awaitInSync(primary::info, replica::info);
 
         assertEquals("1", Await.field(primary.text("INFO", "stats"), "sync_full"));
-        boolean haveOldRows = primary.text("INFO", "persistence").contains(USED) // since release 1.4
-                && replica.text("INFO", "persistence").contains(USED);
-        assertTrue(!haveOldRows || number(replica, USED) > 0, "the replica has used old rows");
+        assertTrue(number(replica, USED) > 0, "the replica has used old rows");
         assertFalse(replica.log().contains("ignoring replay hints"), replica.log());
         stopAndCheck(model, replica, primary);
     }

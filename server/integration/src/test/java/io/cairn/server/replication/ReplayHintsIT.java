@@ -109,22 +109,17 @@ final class ReplayHintsIT {
     }
 
     @Test
-    void replicasWithoutTheCapabilityOrWithASizeLimitReadTheOldHeads() throws IOException {
+    void aReplicaWithASizeLimitReadsTheOldHeads() throws IOException {
         OverwriteModel model = new OverwriteModel(1);
         Node primary = node(Program.IN_PROCESS).start();
-        CapabilityFilter filter = testbed.closeLater(new CapabilityFilter(primary.port(), "replay-hints"));
-        Node earlier = node(Program.IN_PROCESS).start("--replicaof", "127.0.0.1", "" + filter.port());
         Node limited = node(Program.IN_PROCESS).with("--maxdisk", "1gb").startAsReplicaOf(primary);
-        Await.awaitInSync(primary::info, earlier::info);
         Await.awaitInSync(primary::info, limited::info);
         Await.await(
                 "the size to be tracked",
                 () -> limited.server().context().keyspace().liveSize() != null);
         writeBacklog(model, primary, limited);
-        Await.awaitInSync(primary::info, earlier::info);
-        assertEquals(0, number(earlier, "wal_hints_bytes"));
         assertEquals(0, number(limited, "wal_hints_used"));
-        stopAndCheck(model, earlier, limited);
+        stopAndCheck(model, limited);
     }
 
     /** The applier threads of the replicas wait until all writes have arrived. */

@@ -204,8 +204,7 @@ class ResumedResyncIT {
     private static NavigableSet<Long> chunkEnds(int port) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             socket.getOutputStream()
-                    .write("REPLCONF capa snapshot-chunks capa version-order\r\nPSYNC ? -1\r\n"
-                            .getBytes(StandardCharsets.US_ASCII));
+                    .write("REPLCONF capa snapshot-chunks\r\nPSYNC ? -1\r\n".getBytes(StandardCharsets.US_ASCII));
             InputStream in = socket.getInputStream();
             for (int lines = 0; lines < 3; ) {
                 int next = in.read();

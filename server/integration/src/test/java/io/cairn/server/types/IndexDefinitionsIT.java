@@ -60,9 +60,6 @@ final class IndexDefinitionsIT {
             copy.succeed("REPLICAOF", "127.0.0.1", middle.port());
             Await.awaitInSync(relay, copy);
             copy.succeed("REPLICAOF", "NO", "ONE");
-            for (Path directory : List.of(middle.directory(), path)) {
-                assertTrue(Files.readString(directory.resolve("CURRENT")).contains("ft_index0"));
-            }
         }
         try (RunningServer server = RunningServer.start(directives);
                 RespClient client = new RespClient(server.port())) {

@@ -10,15 +10,12 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ValueType;
-import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.StateKeys;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.Modules;
-import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.Latin1;
-import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
@@ -27,7 +24,6 @@ import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
-import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -44,19 +40,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tests what all module types share: how they are announced, and how they are kept from releases that lack them. A
- * replica whose capability is hidden stands in for release 1.0.
+ * Tests what all module types share: how they are announced, and how the formats name them.
  */
 final class ModuleTypesIT {
     private static final ValueType TYPE = ValueType.BLOOM;
-    private static final String CAPABILITY = "types:";
     private static final String KEY = "{b}key";
-    private static final String UNSUPPORTED = "does not support the type " + TYPE.typeName();
 
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -77,32 +69,12 @@ final class ModuleTypesIT {
                 .toArray();
     }
 
-    private static byte[] payload(ValueType type) throws IOException {
-        try (RunningServer server = RunningServer.inMemory();
-                RespClient client = new RespClient(server.port())) {
-            client.succeed(creation(type, KEY));
-            return (byte[]) client.succeed("DUMP", KEY);
-        }
-    }
-
-    /** Tries to create a key, deletes it again, and returns the reply. */
-    private static String tryWrite(RespClient client) throws IOException {
-        String reply = String.valueOf(client.call(creation(TYPE, "attempt")));
-        client.call("DEL", "attempt");
-        return reply;
-    }
-
     private static void assertContains(String part, Object reply) {
         assertTrue(String.valueOf(reply).contains(part), String.valueOf(reply));
     }
 
     private static Set<String> names(List<Object> reply) {
         return reply.stream().map(name -> Latin1.text((byte[]) name)).collect(Collectors.toCollection(TreeSet::new));
-    }
-
-    private static void follow(RespClient replica, int port, RespClient primary) throws IOException {
-        replica.succeed("REPLICAOF", "127.0.0.1", port);
-        Await.awaitInSync(primary, replica);
     }
 
     @Test
@@ -171,139 +143,7 @@ final class ModuleTypesIT {
         }
     }
 
-    // ---- replicas of an earlier release
-
-    @ParameterizedTest
-    @MethodSource("modules")
-    void refusesWritesWhileAReplicaLacksTheType(ValueType type) throws IOException {
-        String unsupported = "does not support the type " + type.typeName();
-        try (RunningServer primary = RunningServer.start();
-                RunningServer replica = RunningServer.start();
-                RunningServer other = RunningServer.inMemory();
-                CapabilityFilter link = new CapabilityFilter(primary.port(), CAPABILITY);
-                RespClient client = new RespClient(primary.port());
-                RespClient copy = new RespClient(replica.port());
-                RespClient source = new RespClient(other.port())) {
-            follow(copy, link.port(), client);
-            Object[] creation = creation(type, KEY);
-            source.succeed(creation);
-            assertContains(unsupported, client.call(creation));
-            assertContains(unsupported, client.call("RESTORE", KEY, 0, source.succeed("DUMP", KEY)));
-            assertContains(
-                    unsupported, source.call("MIGRATE", "127.0.0.1", primary.port(), KEY, 0, Await.PATIENCE_MILLIS));
-            Stream<?> script = Stream.of("EVAL", "return redis.call(unpack(ARGV))", 0);
-            assertContains(
-                    unsupported,
-                    client.call(Stream.concat(script, Stream.of(creation)).toArray()));
-            client.succeed("MULTI");
-            client.succeed(creation);
-            client.succeed("SET", "plain", "value");
-            assertContains(unsupported, client.list("EXEC").get(0));
-            assertEquals(Set.of("plain"), names(client.list("KEYS", "*")));
-            assertEquals(1, format(primary));
-
-            copy.succeed("REPLICAOF", "127.0.0.1", primary.port()); // as after its upgrade
-            Await.await("the write is accepted", () -> !(client.call(creation) instanceof RespClient.Failure));
-            Await.awaitInSync(client, copy);
-            assertEquals(type.typeName(), copy.text("TYPE", KEY));
-        }
-    }
-
-    @Test
-    void refusesWritesWhileAChainedReplicaLacksTheType() throws IOException {
-        try (RunningServer primary = RunningServer.start();
-                RunningServer middle = RunningServer.start();
-                RunningServer last = RunningServer.start();
-                CapabilityFilter link = new CapabilityFilter(middle.port(), CAPABILITY);
-                RespClient client = new RespClient(primary.port());
-                RespClient relay = new RespClient(middle.port());
-                RespClient copy = new RespClient(last.port())) {
-            follow(relay, primary.port(), client);
-            follow(copy, link.port(), relay);
-            Await.await(
-                    "the primary learns of it",
-                    () -> primary.context().admission().refusal(TYPE) != null);
-            assertContains(UNSUPPORTED, tryWrite(client));
-            copy.succeed("REPLICAOF", "NO", "ONE");
-            Await.await("the write is accepted", () -> !tryWrite(client).contains(UNSUPPORTED));
-        }
-    }
-
-    /** Redis takes no notice of the replicas of its replica. */
-    @Test
-    void neverSendsACommandToAReplicaThatLacksItsType() throws IOException {
-        try (RunningServer middle = RunningServer.start();
-                RespClient relay = new RespClient(middle.port());
-                ScriptedPrimary primary = new ScriptedPrimary(relay);
-                RawClient earlier = middle.connect()) {
-            String position = Long.toString(primary.sendEncoded("") + 1);
-            earlier.call("REPLCONF", "capa", "former-ids");
-            assertContains("+CONTINUE", earlier.call("PSYNC", "a".repeat(40), position));
-            primary.send(Stream.of(creation(TYPE, KEY)).map(String::valueOf).collect(Collectors.joining(" ")));
-            assertEquals("", earlier.readAll());
-
-            try (RawClient again = middle.connect()) {
-                again.call("REPLCONF", "capa", "former-ids");
-                again.send(RawClient.request("PSYNC", "a".repeat(40), position));
-                Await.awaitInfo(relay, "psync_unsupported_type:1\r\n");
-            }
-        }
-    }
-
-    /** Its snapshot is never acknowledged, as if it had rejected the first key of the type. */
-    @Test
-    void keepsAcceptingWritesWhenAnEarlierReleaseConnectsLater() throws IOException {
-        try (RunningServer primary = RunningServer.start();
-                RespClient client = new RespClient(primary.port());
-                RawClient earlier = primary.connect()) {
-            client.succeed(creation(TYPE, KEY));
-            earlier.call("REPLCONF", "capa", "eof", "capa", "former-ids");
-            earlier.send(RawClient.request("PSYNC", "?", "-1"));
-            Await.awaitInfo(client, "state=send_bulk");
-            client.succeed(creation(TYPE, "another"));
-        }
-    }
-
-    @Test
-    void refusesWritesWhileADisconnectedMemberLacksTheType() throws IOException {
-        try (RunningServer primary = RunningServer.start("--min-replicas-to-ack", "1");
-                RunningServer first = RunningServer.start("--min-replicas-to-ack", "1");
-                RunningServer second = RunningServer.start("--min-replicas-to-ack", "1");
-                CapabilityFilter link = new CapabilityFilter(primary.port(), CAPABILITY);
-                RespClient client = new RespClient(primary.port());
-                RespClient upgraded = new RespClient(first.port());
-                RespClient earlier = new RespClient(second.port())) {
-            upgraded.succeed("REPLICAOF", "127.0.0.1", primary.port());
-            earlier.succeed("REPLICAOF", "127.0.0.1", link.port());
-            Await.awaitInfo(client, "quorum_members:3");
-            Await.awaitInfo(earlier, "repl_node_id:");
-            String member = Await.field(earlier.text("INFO"), "repl_node_id");
-            earlier.succeed("REPLICAOF", "127.0.0.1", 0);
-            Await.awaitText("quorum member " + member + " is not known to support", () -> tryWrite(client));
-            earlier.succeed("REPLICAOF", "127.0.0.1", primary.port());
-            Await.await("the write is accepted", () -> !tryWrite(client).contains("Failure"));
-        }
-    }
-
-    @Test
-    void refusesASlotImportWhileAReplicaLacksTheType() throws IOException {
-        Cluster nodes = Cluster.create(testbed.startClusterNodes(2), 2);
-        try (RespClient source = nodes.node(0).connect();
-                RawClient earlier = nodes.node(1).server().connect()) {
-            earlier.call("REPLCONF", "capa", "eof", "capa", "former-ids");
-            earlier.send(RawClient.request("PSYNC", "?", "-1"));
-            Await.await(
-                    "the replica is connected",
-                    () -> nodes.node(1).server().context().admission().refusal(TYPE) != null);
-            source.succeed(creation(TYPE, KEY));
-            int slot = KeySlot.of(Latin1.bytes(KEY));
-            assertContains(
-                    "state, failed",
-                    assertThrows(AssertionError.class, () -> nodes.migrate(nodes.node(0), nodes.node(1), slot, slot)));
-            assertEquals(TYPE.typeName(), source.text("TYPE", KEY));
-            assertEquals(1, format(nodes.node(1).directory()));
-        }
-    }
+    // ---- replicas without the modules
 
     @Test
     void warnsWhenRedisRepeatedlyAbandonsSnapshots() throws IOException {
@@ -315,7 +155,7 @@ final class ModuleTypesIT {
             }
         };
         log.start();
-        Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.replication.primary.TypeSupport");
+        Logger logger = (Logger) LoggerFactory.getLogger("io.cairn.replication.primary.AbandonedSnapshots");
         logger.addAppender(log);
         try (RunningServer primary = RunningServer.start();
                 RespClient client = new RespClient(primary.port())) {
@@ -338,51 +178,25 @@ final class ModuleTypesIT {
         }
     }
 
-    // ---- formats that release 1.0 refuses
+    // ---- formats
 
-    private static int format(RunningServer server) throws IOException {
-        return format(server.directory());
-    }
-
-    private static int format(Path data) throws IOException {
-        return Integer.parseInt(Files.readString(data.resolve("CURRENT")).split(" ", -1)[1]);
-    }
-
-    /** Release 1.0 reads the layouts up to 5. */
-    private static boolean hasNewLayout(RunningServer server) {
-        return Objects.requireNonNull(
-                        server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadMode.DISK))[0]
-                > 5;
+    private static void assertNamesTheNewestType(Path data) throws IOException {
+        String current = Files.readString(data.resolve("CURRENT"));
+        assertTrue(current.matches("cairn 2 gen-\\d+ \\w+ ft_index0\n"), current);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
-    void raisesTheFormatsAtTheFirstUseForGood(String engine) throws IOException {
+    void writesTheNewestFormatsBeforeAnyUseAndRefusesALaterType(String engine) throws IOException {
         String[] directives = {"--engine", engine, "--dir", path.toString()};
-        try (RunningServer server = RunningServer.start(directives);
-                RunningServer replica = RunningServer.start("--engine", engine);
-                RunningServer plain = RunningServer.start();
-                RespClient client = new RespClient(server.port());
-                RespClient copy = new RespClient(replica.port());
-                RespClient other = new RespClient(plain.port())) {
-            client.succeed("SET", KEY, "string");
-            assertTrue(client.call(creation(TYPE, KEY)) instanceof RespClient.Failure);
-            assertEquals(1, format(path));
-            assertFalse(hasNewLayout(server));
-            client.succeed("RESTORE", KEY, 0, payload(TYPE), "REPLACE");
-            assertEquals(2, format(path));
-            follow(copy, server.port(), client);
-            assertEquals(2, format(replica));
-            assertTrue(hasNewLayout(replica));
-            follow(copy, plain.port(), other);
-            assertEquals(2, format(replica));
-            client.succeed("FLUSHALL");
-            client.succeed("SAVE");
-        }
-        Files.writeString(path.resolve("CURRENT"), "cairn 1 gen-000001 primary\n"); // as after a manual repair
-        try (RunningServer server = RunningServer.start(directives)) {
-            assertEquals(2, format(path));
-            assertTrue(hasNewLayout(server));
+        for (int start = 0; start < 2; start++) {
+            try (RunningServer server = RunningServer.start(directives)) {
+                assertNamesTheNewestType(path);
+                byte[] layout = server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadMode.DISK);
+                assertEquals(16, Objects.requireNonNull(layout)[0]);
+                assertFalse(server.context().keyspace().state().mayHaveIndexes());
+            }
+            Files.writeString(path.resolve("CURRENT"), "cairn 1 gen-000001 primary\n"); // as after a manual repair
         }
         Files.writeString(path.resolve("CURRENT"), "cairn 2 gen-000001 primary Later-ABC\n");
         assertContains(
@@ -391,25 +205,8 @@ final class ModuleTypesIT {
                         Exception.class, () -> RunningServer.start(directives).close()));
     }
 
-    /** The replica stops at the unknown command, so the RESTORE is only in its WAL. */
     @Test
-    void raisesTheFormatOfAReplicaBeforeItAppliesTheCommand() throws IOException {
-        try (RunningServer replica = RunningServer.start();
-                RespClient copy = new RespClient(replica.port());
-                ScriptedPrimary primary = new ScriptedPrimary(copy)) {
-            assertEquals(1, format(replica));
-            long end = primary.sendEncoded(RawClient.request("MULTI")
-                    + RawClient.request("UNKNOWN")
-                    + RawClient.request("RESTORE", KEY, "0", Latin1.text(payload(TYPE)))
-                    + RawClient.request("EXEC"));
-            Await.await("the unit is logged", () -> replica.context().keyspace().end() == end);
-            assertEquals(2, format(replica));
-            assertFalse(hasNewLayout(replica));
-        }
-    }
-
-    @Test
-    void raisesTheFormatsOfArchivesRestoresAndLoads() throws IOException {
+    void writesTheNewestFormatsOfArchivesRestoresAndLoads() throws IOException {
         Path archive = path.resolve("archive");
         try (RunningServer server = RunningServer.start("--archive-dir", archive.toString());
                 RespClient client = new RespClient(server.port())) {
@@ -418,10 +215,7 @@ final class ModuleTypesIT {
                     () -> !Await.field(client.text("INFO"), "backup_last_time").equals("0"));
             client.succeed("SET", "plain", "value");
             client.succeed("BACKUP", "FLUSH");
-            assertEquals(Set.of("cairn log 2"), partVersions(archive));
-            client.succeed(creation(TYPE, KEY));
-            client.succeed("BACKUP", "FLUSH");
-            assertEquals(Set.of("cairn log 2", "cairn log 3"), partVersions(archive));
+            assertEquals(Set.of("cairn log 3"), partVersions(archive));
             client.succeed("SAVE");
             CommandRun.of(
                             "load",
@@ -431,8 +225,8 @@ final class ModuleTypesIT {
                     .exited(0);
         }
         CommandRun.of("backup", "restore", archive, path.resolve("restored")).exited(0);
-        assertEquals(2, format(path.resolve("restored")));
-        assertEquals(2, format(path.resolve("loaded")));
+        assertNamesTheNewestType(path.resolve("restored"));
+        assertNamesTheNewestType(path.resolve("loaded"));
     }
 
     private static Set<String> partVersions(Path archive) throws IOException {

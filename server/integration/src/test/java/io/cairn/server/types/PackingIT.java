@@ -5,16 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.ReadMode;
-import io.cairn.engine.rows.StateKeys;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -28,17 +24,13 @@ final class PackingIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
-    void eachNodeRaisesItsLayoutAndMovesHotValuesToRows(String engine) throws IOException {
+    void eachNodeMovesHotValuesToRows(String engine) throws IOException {
         String[] options = {"--engine", engine, "--dir", directory.toString()};
-        int raised;
         try (RunningServer server = RunningServer.start(options);
                 RespClient client = new RespClient(server.port())) {
             client.succeed("HSET", "hash", "n", 0);
             client.succeed("SADD", "large", LONG.repeat(5));
-            assertEquals(engine.equals("memory") ? 2 : 4, layout(server));
-            raised = layout(server) + 8;
             client.succeed("HSET", "hash", "url", LONG);
-            assertEquals(raised, layout(server));
             client.succeed("ZADD", "zset", 0, LONG);
         }
         try (RunningServer server = RunningServer.start(options);
@@ -46,10 +38,8 @@ final class PackingIT {
                 RespClient client = new RespClient(server.port());
                 RespClient copy = new RespClient(replica.port())) {
             client.succeed("SWAPDB", 1, 2); // writes the layout row again
-            assertEquals(raised, layout(server));
             copy.succeed("REPLICAOF", "127.0.0.1", server.port());
             Await.awaitInfo(copy, "master_link_status:up");
-            assertEquals(raised, layout(replica));
             assertFalse(inRows(copy, "hash") || inRows(copy, "zset"));
             for (int i = 0; i < 100; i++) {
                 client.succeed("HINCRBY", "hash", "n", 1);
@@ -103,11 +93,5 @@ final class PackingIT {
 
     private static boolean inRows(RespClient client, String key) throws IOException {
         return client.text("DEBUG", "OBJECT", key).contains("in_rows:1");
-    }
-
-    /** Release 1.2 reads the layouts up to 9. */
-    private static int layout(RunningServer server) {
-        return Objects.requireNonNull(
-                server.context().keyspace().store().get(Family.SYSTEM, StateKeys.LAYOUT, ReadMode.DISK))[0];
     }
 }

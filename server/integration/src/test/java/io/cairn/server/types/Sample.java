@@ -46,7 +46,7 @@ public record Sample(
                             default -> List.of("JSON.STRAPPEND", key, "$.s", '"' + text(n) + '"');
                         },
                         key -> List.of("JSON.GET", key));
-            case INDEX, TYPED_VECTORS -> throw new IllegalArgumentException("no key has the type " + type);
+            case INDEX -> throw new IllegalArgumentException("no key has the type " + type);
             case BLOOM ->
                 new Sample(
                         key -> List.of(List.of("BF.RESERVE", key, 1e-9, 20, "EXPANSION", 80)),

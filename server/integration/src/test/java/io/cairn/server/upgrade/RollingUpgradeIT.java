@@ -28,8 +28,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Upgrades three nodes from the {@link PreviousRelease} one at a time under writes, and follows the steps for a downgrade. */
+/** Upgrades three nodes from the {@link PreviousRelease} one at a time under writes, and goes back. */
 class RollingUpgradeIT {
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -80,7 +81,6 @@ class RollingUpgradeIT {
         replaceUnderWrites(nodes, CAIRN);
     }
 
-    /** Groups exist since release 1.2. */
     @Test
     void aGroupLosesNoWriteAndNeedsNoFullResync() throws IOException {
         NodeGroup nodes =
@@ -90,7 +90,6 @@ class RollingUpgradeIT {
         replaceUnderWrites(nodes, CAIRN);
     }
 
-    /** Releases from 1.4 on read the file of the shared settings. */
     @Test
     void aGroupGoesBackInTheSameWay() throws IOException {
         Program release = PreviousRelease.program();
@@ -105,7 +104,7 @@ class RollingUpgradeIT {
     }
 
     @Test
-    void aPasswordThatWasSavedAsAHashStillAppliesAfterTheStepForADowngrade() throws IOException {
+    void aPasswordThatWasSavedAsAHashStillAppliesAfterADowngrade() throws IOException {
         Program release = PreviousRelease.program();
         Path users = Files.writeString(testbed.directory().resolve("users.acl"), "user reader on nopass ~* +get\n");
         Path file = Files.writeString(
@@ -120,56 +119,10 @@ class RollingUpgradeIT {
 
         String rewritten = Files.readString(file);
         assertTrue(rewritten.contains("requirepass-hashes"), rewritten);
-        Files.writeString(file, rewritten.replaceAll("(?m)^requirepass(-hashes)? .*$", "") + "requirepass second\n");
         assertEquals("value", node.program(release).start().text("GET", "key"));
         try (RespClient client = new RespClient(node.port())) {
             assertTrue(String.valueOf(client.call("GET", "key")).contains("NOAUTH"));
             assertTrue(String.valueOf(client.call("AUTH", "first")).contains("WRONGPASS"));
-        }
-    }
-
-    /** These are the steps for release 1.3, which refuses the file of the shared settings. They suit later ones too. */
-    @Test
-    void aGroupKeepsItsSharedSettingsThroughTheStepsForADowngrade() throws IOException {
-        Program release = PreviousRelease.program();
-        NodeGroup nodes = testbed.add(3, CAIRN, Presets.group(15_000));
-        for (Node node : nodes) {
-            String name = "node-" + node.port();
-            Path users = Files.writeString(testbed.directory().resolve(name + ".acl"), "user retired on >old\n");
-            node.withFile(Files.writeString(
-                    testbed.directory().resolve(name + ".conf"), "aclfile " + users + "\ngroup-share-settings yes\n"));
-        }
-        StandaloneGroup group = StandaloneGroup.create(nodes.start());
-        Node primary = group.awaitHealthy();
-        assertEquals("OK", primary.text("SET", "key", "value"));
-        assertEquals("OK", primary.text("CONFIG", "SET", "notify-keyspace-events", "Ex"));
-        assertEquals("OK", primary.text("ACL", "SETUSER", "application", "on", ">secret", "~*", "+@all"));
-        assertEquals(1L, primary.call("ACL", "DELUSER", "retired"));
-        for (Node node : nodes) {
-            node.awaitReply("[application, default]", "ACL", "USERS");
-            assertEquals("OK", node.text("CONFIG", "REWRITE"));
-            assertEquals("OK", node.text("ACL", "SAVE"));
-        }
-
-        for (String shares : List.of("no", "yes")) {
-            for (Node node : nodes) {
-                node.stop();
-                if (shares.equals("no")) {
-                    Files.delete(node.directory().resolve("group-settings"));
-                }
-                node.program(release).start("--group-share-settings", shares);
-                awaitPrimary();
-                assertEquals("[application, default]", node.text("ACL", "USERS"));
-                assertEquals("[notify-keyspace-events, xE]", node.text("CONFIG", "GET", "notify-keyspace-events"));
-            }
-        }
-        primary = group.awaitHealthy();
-        assertEquals("value", primary.text("GET", "key"));
-        assertEquals("OK", primary.text("ACL", "SETUSER", "later"));
-        for (Node node : nodes) {
-            node.awaitReply("[application, default, later]", "ACL", "USERS");
-            assertEquals("OK", node.text("AUTH", "application", "secret"));
-            assertEquals("[notify-keyspace-events, xE]", node.text("CONFIG", "GET", "notify-keyspace-events"));
         }
     }
 
@@ -198,6 +151,30 @@ class RollingUpgradeIT {
         assertEquals(digest, digest(node));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"rocksdb", "memory"})
+    void thePreviousReleaseOpensTheDirectoryAndRestoresTheArchiveOfThisOne(String engine) throws Exception {
+        Program release = PreviousRelease.program();
+        Path archive = testbed.directory().resolve("archive");
+        Node node = testbed.add(CAIRN, "--engine", engine).start("--archive-dir", archive.toString());
+        Await.await(
+                "the first base backup",
+                () -> !Await.field(node.text("INFO", "persistence"), "backup_last_time")
+                        .equals("0"));
+        assertEquals("OK", node.text("JSON.SET", "document", "$", "[1]"));
+        assertEquals("OK", node.text("FT.CREATE", "index", "SCHEMA", "colour", "TAG"));
+        assertEquals(1L, node.call("HSET", "hash", "colour", "red"));
+        node.text("BACKUP", "FLUSH");
+        node.stop();
+
+        Node restored = testbed.add(release, "--engine", engine);
+        PreviousRelease.run("backup", "restore", archive, restored.directory());
+        for (Node former : List.of(node.program(release).start(), restored.start())) {
+            assertEquals("[1]", former.text("JSON.GET", "document"));
+            former.awaitReply("[1, hash]", "FT.SEARCH", "index", "@colour:{red}", "NOCONTENT");
+        }
+    }
+
     /** Deletes the RDB file again, so that no start can load it. */
     private static DumpDigest.Sum digest(Node node) throws IOException {
         assertEquals("OK", node.text("SAVE"));
@@ -223,11 +200,7 @@ class RollingUpgradeIT {
             assertEquals("OK", replicas.get(0).call(former.busCommand(), "FAILOVER"));
             Await.await("the failover", () -> awaitPrimary() != former);
             Node mixed = awaitWrites(writer);
-            // A type is refused while a member lacks it, as release 1.0 does JSON.
-            boolean lacksJson =
-                    Await.field(former.text("INFO", "server"), "cairn_version").startsWith("1.0.");
-            String reply = mixed.reply("JSON.SET", "document", "$", "{}");
-            assertTrue(reply.startsWith(lacksJson ? "Failure" : "OK"), reply);
+            assertEquals("OK", mixed.reply("JSON.SET", "document", "$", "{}"));
             CommandRun.of("check-replicas", "-p", mixed.port()).exited(0);
             replace(former, program);
             awaitWrites(writer).awaitReply("OK", "JSON.SET", "document", "$", "{}");

@@ -457,7 +457,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
                     found,
                     "reads_held",
                     "All reads wait until replicas have confirmed this primary's data.",
-                    "Connect the replicas, or lower min-replicas-to-ack. With linearizable-reads, upgrade the replicas that have probes=no in INFO replication.");
+                    "Connect the replicas, or lower min-replicas-to-ack.");
         }
     }
 

@@ -3,6 +3,7 @@ package io.cairn.server.replication;
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Greeting;
 import io.cairn.replication.primary.ReplicaFeed;
 import io.cairn.replication.primary.ReplicaHello;
 import io.cairn.replication.quorum.Address;
@@ -91,8 +92,6 @@ final class PrimaryCommands {
         ReplicaHello known = hello(channel);
         ReplicaHello hello = known;
         QuorumHello quorumHello = null;
-        String dialects = "";
-        String dataSet = null;
         for (int i = 1; i < call.count(); i += 2) {
             if (call.is(i, "listening-port")) {
                 long port = call.integer(i + 1);
@@ -110,13 +109,6 @@ final class PrimaryCommands {
             } else if (call.is(i, "capa") && call.text(i + 1).startsWith(Capabilities.QUORUM)) {
                 quorumHello = quorumHello(call.text(i + 1).substring(Capabilities.QUORUM.length()));
                 hello = hello.withQuorumHello(quorumHello);
-            } else if (call.is(i, "capa") && call.text(i + 1).startsWith(Capabilities.JSON_DIALECTS)) {
-                String told = Capabilities.JSON_DIALECTS
-                        + engine.keyspace().dialects().history();
-                hello = hello.withCapability(told);
-                dialects = " " + told;
-            } else if (call.is(i, "capa") && call.is(i + 1, Capabilities.DATA_SET)) {
-                dataSet = engine.dataSet();
             } else if (call.is(i, "capa") && call.is(i + 1, Capabilities.REFUSES)) {
                 replication.refusing().add(name(channel, hello));
             } else if (call.is(i, "capa")) {
@@ -142,9 +134,12 @@ final class PrimaryCommands {
         if (hello.heartbeats() && !known.heartbeats()) {
             return Reply.simple(Capabilities.HEARTBEAT + replication.feeds().newestOffset());
         }
-        boolean asksForIds = hello.formerIds() && !known.formerIds();
-        String suffix = dataSet == null ? "" : " " + Capabilities.DATA_SET + dataSet;
-        return asksForIds ? Reply.simple("OK " + replication.psync().ids() + dialects + suffix) : Reply.OK;
+        if (hello.isIntroduced() && !known.isIntroduced()) {
+            Greeting greeting = replication.psync().greeting(hello);
+            channel.attr(HELLO).set(hello.greetedWith(greeting));
+            return Reply.simple(greeting.encode());
+        }
+        return Reply.OK;
     }
 
     private static Address address(Channel channel, ReplicaHello hello) {

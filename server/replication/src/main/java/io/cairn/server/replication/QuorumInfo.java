@@ -12,7 +12,6 @@ import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
-import java.util.List;
 
 /**
  * The fields of INFO replication about {@code min-replicas-to-ack}. They appear only while it is in use.
@@ -52,9 +51,6 @@ final class QuorumInfo {
         line.add("counts", eligibility == Eligibility.ELIGIBLE ? "yes" : "no");
         if (eligibility != Eligibility.ELIGIBLE) {
             line.add("reason", eligibility.code());
-        }
-        if (probes.isActive()) {
-            line.add("probes", feed.hello().readProbes() ? "yes" : "no");
         }
         FeedQuorum quorum = feed.quorum();
         return line.add("logged", quorum == null ? 0 : Math.max(0, quorum.logged()));
@@ -106,15 +102,7 @@ final class QuorumInfo {
         if (replication.isFetching()) {
             return true;
         }
-        if (!status.isAvailable()) {
-            return committed.holdsAllReads() || probes.isActive();
-        }
-        List<ReplicaFeed> counting = replication.feeds().all().stream()
-                .filter(feed -> feed.eligibility() == Eligibility.ELIGIBLE)
-                .toList();
-        long echoing =
-                counting.stream().filter(feed -> feed.hello().readProbes()).count();
-        return probes.isActive() && echoing < Math.min(counting.size(), committed.required());
+        return !status.isAvailable() && (committed.holdsAllReads() || probes.isActive());
     }
 
     private static String state(Leader.Status status) {

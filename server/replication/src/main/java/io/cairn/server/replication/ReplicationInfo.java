@@ -67,7 +67,6 @@ final class ReplicationInfo {
                     Resync.Reason.BEYOND_PREVIOUS,
                     Resync.Reason.TOO_OLD,
                     Resync.Reason.DAMAGED,
-                    Resync.Reason.UNSUPPORTED_TYPE,
                     Resync.Reason.AHEAD);
             long restarted = sum(
                     Resync.Reason.RESUME_EXPIRED,

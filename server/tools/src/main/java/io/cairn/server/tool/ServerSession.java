@@ -1,7 +1,7 @@
 package io.cairn.server.tool;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.replication.peer.Capabilities;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.server.peers.PeerConnection;
 import io.cairn.snapshot.rdb.RdbInput;
 import java.io.Closeable;
@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 
@@ -30,12 +31,14 @@ public final class ServerSession implements Closeable {
     private static final int MAX_UNANSWERED = 100;
 
     /**
-     * Valkey needs the version to send expiring hash fields, and Cairn the capabilities to send its search indexes. Redis
+     * Valkey needs the version to send expiring hash fields, and Cairn the introduction to send its search indexes. Redis
      * rejects the version, and before 6.2 also rdb-only, so each is a command of its own.
      */
     private static final String[][] SNAPSHOT_OPTIONS = {
-        {"REPLCONF", "capa", "eof", "capa", Capabilities.FORMER_IDS, "capa", Capabilities.NACKED_ENTRIES},
-        {"REPLCONF", "capa", Capabilities.TYPES + ValueType.NEWEST.code()},
+        Stream.concat(
+                        Stream.of("REPLCONF", "capa", "eof"),
+                        Protocol.introduction().stream().flatMap(each -> Stream.of("capa", each)))
+                .toArray(String[]::new),
         {"REPLCONF", "version", Capabilities.VALKEY_VERSION},
         {"REPLCONF", "rdb-only", "1"}
     };

@@ -42,13 +42,13 @@ import net.jpountz.lz4.LZ4FrameOutputStream;
  *   part  = 50 2A 4D 18 length:u32le head times    ; a skippable frame
  *           LZ4 frame of the WAL bytes
  *           51 2A 4D 18 04 00 00 00 crc:u32        ; CRC32C of everything before this frame
- *   head  = 'cairn log 2' LF (name ' ' value LF)* LF
+ *   head  = 'cairn log 3' LF (name ' ' value LF)* LF
  *   times = {@link RecordTimes} as an LZ4 block; the head has both lengths
  * </pre>
  *
  * <p>The checksum of a part is the start of the SHA-256 of its file. It is part of the file name, and of the next
- * part's head. Version 1 has neither. A part that may use a module type has version 3, and names the newest such type in
- * the line {@code type}. An earlier release would otherwise skip a RESTORE of that type. A part with a
+ * part's head. Version 1 has neither. The line {@code type} names the newest data type of the release that wrote the
+ * part, because a release without that type would skip its RESTORE. Version 2 lacks the line. A part with a
  * {@link DialectHistory} has version 4, and has it in the line {@code dialects}. The lines of the {@link Origin} and
  * of each {@link Outage} are optional in every version.
  *
@@ -81,8 +81,7 @@ public record LogPart(
     static final Pattern NAME = Pattern.compile("(00[0-9]{18})(?:-([0-9a-f]{16}))?[.]log[.]lz4");
 
     private static final String KIND = "cairn log";
-    private static final int VERSION = 2;
-    private static final int MODULE_VERSION = 3;
+    private static final int VERSION = 3;
     private static final int DIALECT_VERSION = 4;
     private static final int CHECKSUM_BYTES = 8;
     private static final int HEAD = 0x184D2A50;
@@ -135,7 +134,6 @@ public record LogPart(
             String history,
             ChainLink start,
             long to,
-            ValueType newestType,
             DialectHistory dialects,
             Origin origin,
             List<Outage> outages)
@@ -161,7 +159,7 @@ public record LogPart(
             OutputStream summed = new CheckedOutputStream(out, crc);
             byte[] raw = times.encode(from);
             byte[] packed = RecordTimes.pack(raw);
-            byte[] head = part.head(raw.length, packed.length, newestType).getBytes(StandardCharsets.US_ASCII);
+            byte[] head = part.head(raw.length, packed.length).getBytes(StandardCharsets.US_ASCII);
             summed.write(frame(HEAD, head.length + packed.length));
             summed.write(head);
             summed.write(packed);
@@ -225,14 +223,9 @@ public record LogPart(
                 .array();
     }
 
-    private String head(int timesBytes, int packedBytes, ValueType newestType) {
-        String version = newestType == ValueType.BASELINE
-                ? Integer.toString(VERSION)
-                : MODULE_VERSION + "\ntype " + newestType.typeName();
-        if (!dialects.isEmpty()) {
-            version =
-                    DIALECT_VERSION + "\ntype " + newestType.max(ValueType.JSON).typeName() + "\ndialects " + dialects;
-        }
+    private String head(int timesBytes, int packedBytes) {
+        String type = "\ntype " + ValueType.NEWEST.typeName();
+        String version = dialects.isEmpty() ? VERSION + type : DIALECT_VERSION + type + "\ndialects " + dialects;
         StringBuilder text = new StringBuilder(KIND + " " + version + "\nhistory " + history + "\nprevious "
                 + start.checksum() + "\nfrom " + from() + "\nto " + to() + "\ndb " + streamDb + "\nfirst " + firstMillis
                 + "\nlast " + lastMillis + "\n");
@@ -315,7 +308,7 @@ public record LogPart(
             text.append((char) next);
         }
         Lines lines = Lines.parse(file, text.toString(), KIND, DIALECT_VERSION);
-        if (lines.version() >= MODULE_VERSION && ValueType.ofModule(lines.one("type")) == null) {
+        if (lines.version() >= VERSION && ValueType.ofModule(lines.one("type")) == null) {
             throw new IOException("file " + file + " uses the type " + lines.one("type")
                     + ", which this Cairn does not have: use the version of Cairn that wrote it, or a later one");
         }

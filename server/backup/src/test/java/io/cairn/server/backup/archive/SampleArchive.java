@@ -1,6 +1,5 @@
 package io.cairn.server.backup.archive;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.platform.files.FsDirectory;
 import io.cairn.server.backup.storage.Checksums;
@@ -66,15 +65,7 @@ public final class SampleArchive {
                 wal.append(ByteBuffer.wrap("*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII)), 0, each);
             }
             LogPart part = LogPart.write(
-                    scratch.resolve("part"),
-                    wal,
-                    history,
-                    start,
-                    wal.end(),
-                    ValueType.BASELINE,
-                    DialectHistory.NONE,
-                    origin,
-                    outages);
+                    scratch.resolve("part"), wal, history, start, wal.end(), DialectHistory.NONE, origin, outages);
             Path file = root.resolve(Archive.partName(part));
             Files.createDirectories(file.resolveSibling(""));
             Files.move(scratch.resolve("part"), file);

@@ -1,6 +1,5 @@
 package io.cairn.server.cluster.moves;
 
-import io.cairn.engine.entry.RequiredType;
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -77,10 +76,6 @@ final class ImportedWrites {
             throw new CommandException(
                     "NOPERM " + denial.message(session.account().name()));
         }
-        String unsupported = context.admission().refusal(RequiredType.of(args));
-        if (unsupported != null) {
-            throw new CommandException(unsupported);
-        }
         if (!batch.isOpen()) {
             begin(move);
         }
@@ -91,7 +86,7 @@ final class ImportedWrites {
         CommittableBatch.Mark mark = batch.mark();
         try {
             batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), 0, bytes -> {});
-            batch.allowSpill(true);
+            batch.allowSpill();
             executor.execute(batch, db, args);
         } catch (WouldBlockException e) {
             if (commands == 0) {

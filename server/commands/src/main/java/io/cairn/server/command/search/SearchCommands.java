@@ -10,7 +10,6 @@ import static io.cairn.server.command.search.ReplayedIndexCommands.text;
 import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.IndexSchema;
-import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.server.command.Call;
@@ -191,13 +190,6 @@ public final class SearchCommands {
         }
         engine.get().check(index);
         requirePermission(call, index, false);
-        for (IndexSchema.Attribute field : IndexSchema.parse(index.arguments()).attributes()) {
-            String type = field.options().getOrDefault("TYPE", "FLOAT32");
-            String refusal = type.equals("FLOAT32") ? null : call.batch().mode().refusesType(ValueType.TYPED_VECTORS);
-            if (refusal != null) {
-                throw new CommandException(refusal + " (vectors of " + type + " need release 1.3)");
-            }
-        }
     }
 
     private Reply drop(Call call) {
@@ -216,10 +208,6 @@ public final class SearchCommands {
         if (deletes) {
             requirePermission(call, index, true);
             requireAllKeys();
-            String refusal = call.batch().mode().refusesEffect(effect);
-            if (refusal != null) {
-                throw new CommandException(refusal);
-            }
             engine.get().deleteDocuments(call, index);
         }
         IndexDefinitions.delete(call.batch(), index.name());

@@ -3,7 +3,6 @@ package io.cairn.server.search.index;
 import static io.cairn.server.search.index.Docs.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.cairn.engine.entry.ValueType;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -106,37 +105,6 @@ final class IndexReplicationIT {
         first.startAsReplicaOf(second);
         former.assertCount(7, "red");
         former.assertBuilds(0);
-    }
-
-    @Test
-    void refusesToCreateAnIndexWhileAReplicaRunsAnEarlierRelease() throws IOException {
-        Node primary = start();
-        Docs replica = new Docs(start());
-        CapabilityFilter link = testbed.closeLater(new CapabilityFilter(primary.port(), "types:"));
-        replica.text("REPLICAOF", "127.0.0.1", link.port());
-        replica.awaitInSyncWith(primary);
-        assertContains("does not support the type ft_index0: upgrade or remove it", primary.reply(Docs.CREATE));
-        assertEquals("[]", primary.reply("FT._LIST"));
-        replica.follow(primary);
-        primary.awaitReply("OK", Docs.CREATE);
-    }
-
-    @Test
-    void refusesOtherTypesOfVectorsWhileAReplicaKnowsOnlyFloat32() throws IOException {
-        Node primary = start();
-        Docs replica = new Docs(start());
-        CapabilityFilter link = testbed.closeLater(new CapabilityFilter(
-                primary.port(), "types:" + ValueType.NEWEST.code(), "types:" + ValueType.INDEX.code()));
-        replica.text("REPLICAOF", "127.0.0.1", link.port());
-        replica.awaitInSyncWith(primary);
-        String vector = " VECTOR FLAT 6 DIM 2 DISTANCE_METRIC L2 TYPE ";
-        Object[] alter = ("FT.ALTER i SCHEMA ADD w" + vector + "float16").split(" ");
-        assertContains("upgrade or remove it (vectors of FLOAT64", primary.reply((Object[])
-                ("FT.CREATE i SCHEMA v" + vector + "FLOAT64").split(" ")));
-        assertEquals("OK", primary.reply((Object[]) ("FT.CREATE i SCHEMA v" + vector + "FLOAT32").split(" ")));
-        assertContains("upgrade or remove it (vectors of FLOAT16", primary.reply(alter));
-        replica.follow(primary);
-        primary.awaitReply("OK", alter);
     }
 
     @Test

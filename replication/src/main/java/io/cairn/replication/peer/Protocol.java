@@ -1,0 +1,67 @@
+package io.cairn.replication.peer;
+
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The number of the protocol between Cairn nodes. A replica announces it with {@code REPLCONF capa protocol=N}, its primary
+ * answers with a {@link Greeting}, and every message on the cluster bus carries it.
+ *
+ * <pre>
+ *   0  releases up to 1.3
+ *   1  releases 1.4 and 1.5, see {@link UnnumberedProtocol}
+ *   2  release 2.0: the number itself, and the IDs of data sets
+ * </pre>
+ *
+ * <p>A release works with the previous one. Of two nodes, the newer one therefore uses only what the other's number includes,
+ * and refuses a number below {@link #OLDEST}. A release that adds a message, a data type or a logged command raises
+ * {@link #CURRENT}. What depends on a node's configuration or role is one of the {@link Capabilities} instead.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class Protocol {
+    /** The number of this release. */
+    public static final int CURRENT = 2;
+
+    /** The number of the previous release. */
+    public static final int OLDEST = 1;
+
+    private static final String PREVIOUS_RELEASE = "1.5";
+
+    private Protocol() {}
+
+    /** The capabilities with which this node introduces itself to a primary. */
+    public static List<String> introduction() {
+        return Stream.concat(Stream.of(Capabilities.PROTOCOL + CURRENT), UnnumberedProtocol.CAPABILITIES.stream())
+                .toList();
+    }
+
+    /** Whether a capability identifies its sender as a Cairn node, which then expects a {@link Greeting}. */
+    public static boolean isIntroduction(String capability) {
+        return Capabilities.protocolIn(capability) > 0 || UnnumberedProtocol.isIntroduction(capability);
+    }
+
+    /** Returns the number of a Cairn replica that has announced these capabilities. */
+    public static int ofReplica(Set<String> capabilities) {
+        return capabilities.stream()
+                .mapToInt(Capabilities::protocolIn)
+                .filter(number -> number > 0)
+                .max()
+                .orElseGet(() -> UnnumberedProtocol.ofReplica(capabilities));
+    }
+
+    /**
+     * Returns why this node does not replicate with a Cairn node, and the remedy, or null if it does.
+     *
+     * @param peer the role and the address of that node
+     */
+    public static @Nullable String refusal(String peer, int number) {
+        return number >= OLDEST
+                ? null
+                : peer + " runs a release of Cairn that is too old for its peer (protocol " + number + ", required "
+                        + OLDEST + "): upgrade it to release " + PREVIOUS_RELEASE
+                        + " first, or stop all nodes and start them with the new release";
+    }
+}
