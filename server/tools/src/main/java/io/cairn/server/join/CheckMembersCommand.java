@@ -83,7 +83,7 @@ public final class CheckMembersCommand implements Callable<Integer> {
         return status;
     }
 
-    /** Counts the nodes that are known not to be members. Earlier releases do not report the IDs of the members. */
+    /** Counts the nodes that are known not to be members. A node without a quorum reports no IDs of members. */
     private static long nonMembers(List<InfoFields> answers, InfoFields newest) {
         if (!newest.has("quorum_member_ids")) {
             return 0;

@@ -86,7 +86,7 @@ final class GroupHandover {
                     named.address() + " is not a member, so it cannot be promoted",
                     "check that it has caught up and that its replica-priority is above 0");
         }
-        // A primary of release 1.2 reports no order, and neither does one whose members do not vote.
+        // A primary whose members do not vote reports no order.
         List<String> order =
                 List.of(group.primary().info().text("group_successors").split(",", -1));
         return group.countingReplicas().stream()

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.bus;
 
+import io.cairn.replication.peer.Protocol;
 import io.cairn.server.cluster.NodeFlag;
 import java.util.BitSet;
 import java.util.Set;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param secondPort the plaintext client port if {@code port} uses TLS, and vice versa; 0 for none
  * @param busPort the cluster bus port
  * @param isUp whether the cluster is up in the sender's view
+ * @param protocol its {@link Protocol} number. It is 0 from Redis, from Valkey, and from cluster nodes up to release 1.5
  */
 public record Header(
         String sender,
@@ -35,7 +37,8 @@ public record Header(
         int busPort,
         Set<NodeFlag> flags,
         boolean isUp,
-        Set<Mark> marks) {
+        Set<Mark> marks,
+        int protocol) {
     /** The message flags. Cairn's own are at the end of the last byte, which Redis and Valkey do not use. */
     public enum Mark {
         /** The sender is a primary that has paused writes for a manual failover. */

@@ -10,11 +10,14 @@ import java.util.regex.Pattern;
  * <pre>
  *     0  4 "RCmb"            16  8 current epoch    2168 46 ip              2246 2 second port
  *     4  4 length            24  8 config epoch     2214  2 extensions      2248 2 bus port
- *     8  2 version           32  8 offset           2216 30 zeros           2250 2 flags
+ *     8  2 version           32  8 offset           2216 30 reserved        2250 2 flags
  *    10  2 port              40 40 sender                                   2252 1 1: the cluster is down
  *    12  2 type              80 2048 slots, n in byte n/8 as 1 &lt;&lt; n%8       2253 3 marks
  *    14  2 gossip entries  2128 40 primary
  * </pre>
+ *
+ * <p>Redis and Valkey send zeros in the reserved bytes, and ignore them. Cairn has its {@linkplain Header#protocol protocol
+ * number} in byte 2242, and in a standalone group a {@link MemberNote} in the others.
  *
  * <p>The body follows, with sizes in bytes. A heartbeat has gossip entries of 104 bytes, then extensions (4 length
  * including this prefix, a multiple of 8; 2 type; 2 zeros; content). FAIL has a node ID. PUBLISH and PUBLISHSHARD have
@@ -31,6 +34,7 @@ final class Layout {
     static final int ID_BYTES = 40;
     static final int IP_BYTES = 46;
     static final int RESERVED_BYTES = 30;
+    static final int PROTOCOL_AT = 2242;
     static final int MARKS_BYTES = 3;
     static final int GOSSIP_BYTES = 104;
     static final int UPDATE_BYTES = 8 + ID_BYTES + SLOTS_BYTES;

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 
 /**
  * What a node of a standalone group reports about itself in every bus message. It takes the first of the header's 30
- * reserved bytes. Release 1.2 sends zeros after the digest of the users, so zero must mean unknown in every field.
+ * reserved bytes.
  *
  * <pre>
  *    0  2 discovery port
@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
  *   17  4 digest of the directives
  *   21  4 digest of their changes at runtime
  *   25  1 1: the node shares settings
- *   26  1 1: it reads format 2 of the shared settings
+ *   26  1 not part of the note: {@link Header#protocol}
  *   27  2 process token
  * </pre>
  *
@@ -39,6 +39,7 @@ public record MemberNote(
         SettingsNote settings,
         int processToken) {
     private static final int AT = 2216;
+    private static final int TOKEN_AT = 27;
 
     /** The note of a node that has nothing to report yet. */
     public static final MemberNote EMPTY = new MemberNote(
@@ -47,7 +48,7 @@ public record MemberNote(
             new Standing(0, false),
             PromotionReason.UNKNOWN,
             ReadState.NOT_SERVING,
-            new SettingsNote(0, 0, false, false),
+            new SettingsNote(0, 0, false),
             0);
 
     static MemberNote read(ByteBuffer message) {
@@ -58,8 +59,8 @@ public record MemberNote(
                 new Standing(in.getInt(), in.get() != 0),
                 PromotionReason.of(in.get()),
                 ReadState.of(in.get()),
-                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0, in.get() != 0),
-                in.getShort() & 0xffff);
+                new SettingsNote(in.getInt(), in.getInt(), in.get() != 0),
+                in.getShort(TOKEN_AT) & 0xffff);
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */
@@ -74,8 +75,7 @@ public record MemberNote(
                 .putInt(settings.digest())
                 .putInt(settings.changesDigest())
                 .put((byte) (settings.isSharing() ? 1 : 0))
-                .put((byte) (settings.readsFormat2() ? 1 : 0))
-                .putShort((short) processToken);
+                .putShort(TOKEN_AT, (short) processToken);
         return message.putInt(0, BusProtocol.GROUP.magic());
     }
 }

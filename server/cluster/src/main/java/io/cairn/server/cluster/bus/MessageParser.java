@@ -132,7 +132,8 @@ final class MessageParser {
                 busPort,
                 WireFlags.of(flags),
                 isUp,
-                marked);
+                marked,
+                in.get(Layout.PROTOCOL_AT) & 0xff);
     }
 
     /** Validates an epoch. Elections increment it, so a value close to overflow would make them impossible. */

@@ -79,6 +79,7 @@ public final class MessageWriter {
         Layout.text(out, primary == null ? "" : primary, Layout.ID_BYTES);
         Layout.text(out, header.ip(), Layout.IP_BYTES);
         out.putShort((short) extensions).put(new byte[Layout.RESERVED_BYTES]);
+        out.put(Layout.PROTOCOL_AT, (byte) header.protocol());
         out.putShort((short) header.secondPort()).putShort((short) header.busPort());
         out.putShort((short) WireFlags.bits(header.flags())).put((byte) (header.isUp() ? 0 : 1));
         int marks = 0;

@@ -6,8 +6,6 @@ package io.cairn.server.cluster.bus;
  * <p><i>Immutable.</i>
  */
 public enum ReadState {
-    /** The node is of release 1.2, which does not report it. */
-    UNKNOWN(0),
     SERVING(1),
     /** The node is not a replica that has the data and follows its primary. */
     NOT_SERVING(2),

@@ -8,9 +8,8 @@ package io.cairn.server.cluster.bus;
  * @param digest a digest of the directives that should be equal on all members, or 0 if it is unknown
  * @param changesDigest a digest of those among them that were changed at runtime
  * @param isSharing whether the node has {@code group-share-settings yes}
- * @param readsFormat2 whether its release reads format 2 of the shared settings
  */
-public record SettingsNote(int digest, int changesDigest, boolean isSharing, boolean readsFormat2) {
+public record SettingsNote(int digest, int changesDigest, boolean isSharing) {
     /** Whether a change at runtime has made two nodes differ. Files that differ during a rolling restart do not count. */
     public boolean differsFrom(SettingsNote other) {
         return digest != 0 && other.digest != 0 && digest != other.digest && changesDigest != other.changesDigest;

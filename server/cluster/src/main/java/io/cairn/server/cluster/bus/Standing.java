@@ -7,7 +7,7 @@ import java.util.Comparator;
  *
  * <p><i>Immutable.</i>
  *
- * @param priority its {@code replica-priority}, or 0 if that is unknown, as for a node of release 1.2
+ * @param priority its {@code replica-priority}, or 0 if that is unknown
  * @param hasUnreadyIndex whether one of its search indexes cannot answer queries
  */
 public record Standing(int priority, boolean hasUnreadyIndex) {

@@ -32,9 +32,8 @@ record BusMembers(ClusterService cluster) implements SharingMembers {
     }
 
     @Override
-    public boolean readCompleteDocuments() {
-        return notes().allMatch(note ->
-                note != null && note.settings().isSharing() && note.settings().readsFormat2());
+    public boolean allShare() {
+        return notes().allMatch(note -> note != null && note.settings().isSharing());
     }
 
     @Override

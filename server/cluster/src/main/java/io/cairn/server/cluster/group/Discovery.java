@@ -89,9 +89,7 @@ final class Discovery {
         if (!isUp(node) || !primary.id().equals(node.primaryId()) || liveness == null || !liveness.connected()) {
             return false;
         }
-        ReadState state = readState(node);
-        // The offset of a node is 0 until its first resync is complete.
-        return state == ReadState.SERVING || (state == ReadState.UNKNOWN && liveness.replicationOffset() > 0);
+        return readState(node) == ReadState.SERVING;
     }
 
     private Endpoint endpoint(ClusterNode node) {

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.node;
 
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.quorum.Report;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
@@ -261,7 +262,8 @@ final class Messenger {
                 settings.busPort(),
                 myself.flags(),
                 nodes.state() == Topology.State.OK,
-                marks);
+                marks,
+                Protocol.CURRENT);
     }
 
     /** Selects some random nodes, plus all suspected nodes so that failure reports spread quickly. */

@@ -91,7 +91,7 @@ public final class SettingsComparison {
                 add(changes, directive, sharing.settings.edited.contains(setting) ? entry.value() : value);
             }
         }
-        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), sharing != null, true);
+        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), sharing != null);
     }
 
     private static void add(CRC32C digest, Directive directive, @Nullable String value) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * formats.
  *
  * <p>A <i>complete</i> document lists all users, so a deleted one needs no entry. A group starts with a partial one, which
- * has only the changes and which release 1.3 can read.
+ * has only the changes.
  *
  * <p><i>Immutable.</i>
  *

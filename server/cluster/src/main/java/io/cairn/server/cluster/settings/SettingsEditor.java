@@ -178,9 +178,9 @@ final class SettingsEditor {
 
     private boolean advance(SettingsDocument next) {
         SettingsDocument now = settings.document();
-        int length = SettingsText.forMembers(next).length();
+        int length = SettingsText.encode(next, null).length();
         boolean takesReserve = length > SharedDocument.MAX_LENGTH - RESERVED_BYTES
-                && length > SettingsText.forMembers(now).length()
+                && length > SettingsText.encode(now, null).length()
                 && next.entries().entrySet().stream().anyMatch(each -> needsSpace(each.getKey(), each.getValue()));
         if (length > SharedDocument.MAX_LENGTH || takesReserve) {
             return false;

@@ -213,8 +213,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (editor.isComplete() || revision == oversizedRevision || !members.isPrimary()) {
             return;
         }
-        if (settings.document().isComplete()
-                || (members.readCompleteDocuments() && (isNewMember || members.haveEqualUsers()))) {
+        if (settings.document().isComplete() || (members.allShare() && (isNewMember || members.haveEqualUsers()))) {
             if (editor.complete()) {
                 LOG.info("the shared settings now list all users");
             } else {

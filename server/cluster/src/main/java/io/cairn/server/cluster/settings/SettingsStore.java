@@ -20,7 +20,6 @@ final class SettingsStore {
     private final Path path;
     private @Nullable SettingsFile stored;
     private volatile @Nullable String memberText;
-    private volatile @Nullable String archiveText;
 
     SettingsStore(Path path) throws IOException {
         this.path = path;
@@ -33,16 +32,10 @@ final class SettingsStore {
         return stored;
     }
 
-    /** The stored document as the members exchange it, or null. */
+    /** The stored document as the members exchange it and a restore writes it, or null. */
     @Nullable
     String memberText() {
         return memberText;
-    }
-
-    /** The stored document as a restore writes it, or null. */
-    @Nullable
-    String archiveText() {
-        return archiveText;
     }
 
     /** Writes and syncs the file unless it has these contents. */
@@ -71,9 +64,7 @@ final class SettingsStore {
 
     private void publish(@Nullable SettingsFile file) {
         stored = file;
-        memberText = file == null ? null : SettingsText.forMembers(file.document());
-        archiveText =
-                file == null || file.document().isComplete() ? memberText : SettingsText.encode(file.document(), null);
+        memberText = file == null ? null : SettingsText.encode(file.document(), null);
     }
 
     /** Reads the file, or returns null if there is none. */

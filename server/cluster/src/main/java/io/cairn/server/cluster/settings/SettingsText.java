@@ -45,18 +45,7 @@ final class SettingsText {
 
     private SettingsText() {}
 
-    /** The text for the other members, which is in format 1 until the document is complete. */
-    static String forMembers(SettingsDocument document) {
-        if (document.isComplete()) {
-            return encode(document, null);
-        }
-        StringBuilder text = new StringBuilder(FORMAT_1 + "\n");
-        document.entries()
-                .forEach((setting, entry) -> text.append(fields(setting, entry)).append('\n'));
-        return StateFile.withChecksum(text.toString());
-    }
-
-    /** The text in format 2. */
+    /** The text in format 2. Format 1 is only read: from the files of release 1.3, and from a new group of release 1.5. */
     static String encode(SettingsDocument document, @Nullable Map<Setting, FileBaseline> baselines) {
         Revisions revisions = document.revisions();
         List<String> lines = new ArrayList<>(List.of(FORMAT_2));

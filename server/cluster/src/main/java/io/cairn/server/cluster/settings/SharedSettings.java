@@ -61,7 +61,7 @@ public final class SharedSettings {
         document = file == null ? null : file.document();
         baselines = new FileBaselines(
                 files, file == null ? Map.of() : Objects.requireNonNullElse(file.baselines(), Map.of()));
-        isDirty = file != null && !file.isFormat1(); // until something changes, release 1.3 can still open the file
+        isDirty = file != null;
         start(Setting.Kind.DIRECTIVE);
     }
 
@@ -168,7 +168,7 @@ public final class SharedSettings {
 
     /** The same for a backup, as the contents of the file that a restore creates. */
     public @Nullable String archiveText() {
-        return store.archiveText();
+        return store.memberText();
     }
 
     /**

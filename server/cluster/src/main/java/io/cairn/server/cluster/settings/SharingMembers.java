@@ -15,8 +15,8 @@ public interface SharingMembers {
     /** Whether the node with this ID is known. */
     boolean includes(String node);
 
-    /** Whether all nodes have announced that they share settings, and can read a document that lists all users. */
-    boolean readCompleteDocuments();
+    /** Whether all nodes have announced that they share settings. */
+    boolean allShare();
 
     /** Whether all nodes have announced the same users. */
     boolean haveEqualUsers();

@@ -97,7 +97,8 @@ class MessageReaderTest {
                 random.nextInt(65_536),
                 flags,
                 random.nextBoolean(),
-                marks);
+                marks,
+                random.nextInt(256));
     }
 
     private static BusMessage message(Random random) {
@@ -291,7 +292,20 @@ class MessageReaderTest {
     @CsvSource({"redis-0.redis.svc, redis-0.redis.svc", "a_b, a_b", "two words, ''", "h\u00f6st, ''", "'a,b', ''"})
     void acceptsMessagesOfNodesThatAnnounceHostNames(String announced, String taken) throws NoBusException {
         Header sender = new Header(
-                FIRST, 1, 1, 1, new BitSet(), null, announced, 1, 0, 1, Set.of(), true, Set.of(Header.Mark.EXTENSIONS));
+                FIRST,
+                1,
+                1,
+                1,
+                new BitSet(),
+                null,
+                announced,
+                1,
+                0,
+                1,
+                Set.of(),
+                true,
+                Set.of(Header.Mark.EXTENSIONS),
+                0);
         Gossip third = new Gossip(SECOND, 0, 1, announced, 7000, 0, 17000, Set.of(NodeFlag.PRIMARY));
         Found found = new Found();
         found.reader.receive(MessageWriter.write(
@@ -317,7 +331,7 @@ class MessageReaderTest {
     void dropsOversizedPublicationsAndLargeOnesOfUnknownNodes() throws NoBusException {
         Header own = header(new Random(1));
         Header foreign = new Header(
-                SECOND, 1, 1, 1, new BitSet(), null, "", 1, 0, 1, Set.of(), true, Set.of(Header.Mark.EXTENSIONS));
+                SECOND, 1, 1, 1, new BitSet(), null, "", 1, 0, 1, Set.of(), true, Set.of(Header.Mark.EXTENSIONS), 0);
         Found found = new Found();
         ByteBuffer none = ByteBuffer.allocate(0);
         found.reader.receive(

@@ -394,7 +394,8 @@ final class SimulatedNode implements NodePorts {
                 own.busPort(),
                 own.flags(),
                 own.isUp(),
-                Set.of(Header.Mark.EXTENSIONS));
+                Set.of(Header.Mark.EXTENSIONS),
+                0);
         return new BusMessage.Heartbeat(heartbeat.type(), plain, heartbeat.gossip(), heartbeat.extensions());
     }
 

@@ -90,7 +90,7 @@ class SharedSettingsTest {
     }
 
     private void receive(Setting setting, String value) throws IOException {
-        String text = SettingsText.forMembers(next(Collections.singletonMap(setting, value)));
+        String text = SettingsText.encode(next(Collections.singletonMap(setting, value)), null);
         settings.receive(SettingsText.parse(text).document(), Set.of());
         settings.store();
     }
@@ -350,9 +350,13 @@ class SharedSettingsTest {
         start("user app on >earlier");
         assertEquals(List.of(), users.find("app").user().hashes());
         assertEquals(Set.of(APP), settings.baselines.conflicts());
+        assertTrue(Files.readString(file()).startsWith("cairn-settings 2\n"));
+        start("user app on >earlier");
+        assertEquals(Set.of(APP), settings.baselines.conflicts());
+        Files.writeString(file(), text);
         start("user app off >earlier");
         assertFalse(users.find("app").user().isOn());
-        assertEquals(text, Files.readString(file()));
+        Files.writeString(file(), text);
         configuration.note(GroupDirectives.SHARE_SETTINGS, "no");
         assertNull(SharedSettings.open(configuration));
     }
