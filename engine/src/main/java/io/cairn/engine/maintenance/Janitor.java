@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
  *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
  *   <li>{@code wal-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
  *   <li>{@code level0-merge} merges the small SST files of recent flushes.
+ *   <li>{@code cache-review} finds out whether the store exceeds its caches, and saves the list of hot rows.
  *   <li>{@code value-scan} finds the long values that can be read without their heads.
  *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
  *   <li>{@code idle-compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
@@ -107,12 +108,13 @@ public final class Janitor {
                 new ReferenceCheck(context, data, () -> closed || space.isBelow(REPLACED_SPACE_FACTOR));
         Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
+        Task reviews = new Task("cache-review", () -> IDLE_MILLIS, context, this::reviewCaches);
         Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
         all = Stream.concat(
-                        Stream.concat(Stream.of(watch, scans, checks), others.stream()), Stream.of(compactions, scrubs))
+                        Stream.concat(Stream.of(watch, scans, checks), others.stream()), Stream.of(reviews, compactions, scrubs))
                 .toList();
     }
 
@@ -308,6 +310,14 @@ public final class Janitor {
         Keyspace keyspace = context.keyspace();
         if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null) {
             disk.mergeFlushedFiles(space.spareBytes());
+        }
+        return false;
+    }
+
+    private boolean reviewCaches() {
+        Keyspace keyspace = context.keyspace();
+        if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null) {
+            disk.reviewCaches(clock.monotonicMillis());
         }
         return false;
     }

@@ -81,7 +81,13 @@ public interface DiskStore extends RowStore {
      */
     void commit(Spill spill, RowBatch batch, Runnable commit);
 
-    /** Whether the rows were too large for the row cache when that was last checked, which is about once per second. */
+    /**
+     * Compares the size of the store with its caches, and saves the list of hot rows if that is due at this monotonic time.
+     * One thread calls this about once per second.
+     */
+    void reviewCaches(long nowMillis);
+
+    /** Whether the rows were too large for the row cache at the last {@linkplain #reviewCaches review}. */
     boolean exceedsRowCache();
 
     /** Waits until the row cache has all batches that have been written. */

@@ -571,9 +571,13 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
+    public void reviewCaches(long nowMillis) {
         tables.update(database.fileBytes());
         caches.maintain(nowMillis);
+    }
+
+    @Override
+    public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
         writer.adjustBlobCollection();
         compactor.runOnce(nowMillis, spareBytes);
     }

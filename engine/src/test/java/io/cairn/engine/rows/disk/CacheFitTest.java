@@ -36,7 +36,7 @@ class CacheFitTest {
     }
 
     private static boolean exceeds(RocksRowStore store) {
-        store.reclaimDeleted(0, () -> 0);
+        store.reviewCaches(0);
         return store.exceedsRowCache();
     }
 

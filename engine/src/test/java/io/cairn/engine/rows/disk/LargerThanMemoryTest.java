@@ -82,7 +82,7 @@ class LargerThanMemoryTest {
     void aLookupReadsAFewSmallBlocksAlthoughFiltersDoNotFit() {
         open(MIB, 0);
         store.compact(); // one file, whose whole filter would be 1.5 MB
-        store.reclaimDeleted(0, () -> Long.MAX_VALUE);
+        store.reviewCaches(0);
         assertTrue(stat("filter_and_index_bytes") > stat("block_cache_capacity_bytes"));
 
         assertTrue(bytesPerLookup(0) < 13_000);
@@ -169,13 +169,13 @@ class LargerThanMemoryTest {
     @Test
     void theHintIsSavedPeriodicallyButNotByAnIdleNode() {
         open(64 * MIB, 8 * MIB);
-        store.reclaimDeleted(0, () -> 0);
-        store.reclaimDeleted(100_000, () -> 0);
+        store.reviewCaches(0);
+        store.reviewCaches(100_000);
         assertFalse(Files.exists(directory.resolve("HOT_ROWS")));
 
         readHotKeys();
         readHotKeys();
-        store.reclaimDeleted(200_000, () -> 0);
+        store.reviewCaches(200_000);
         assertTrue(Files.exists(directory.resolve("HOT_ROWS")));
     }
 

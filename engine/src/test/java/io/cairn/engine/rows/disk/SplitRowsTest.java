@@ -91,7 +91,7 @@ final class SplitRowsTest {
             filler.put(Family.ROWS, new byte[Long.BYTES], new byte[HEADS_ONLY]);
             bench.store.write(filler);
             bench.store.flush();
-            ((DiskStore) bench.store).reclaimDeleted(0, () -> 0);
+            ((DiskStore) bench.store).reviewCaches(0);
         }
     }
 
@@ -324,7 +324,7 @@ final class SplitRowsTest {
     void aStoreThatOutgrowsItsCacheKeepsOnlyHeadsOfWrittenValues() {
         reopen();
         DiskStore store = (DiskStore) bench.store;
-        store.reclaimDeleted(0, () -> 0);
+        store.reviewCaches(0);
         set(KEY, string(1000, 1, LATER));
         bench.commit();
         assertArrayEquals(string(1000, 1, LATER), cached(KEY));
@@ -337,7 +337,7 @@ final class SplitRowsTest {
             bench.commit();
         }
         store.compact();
-        store.reclaimDeleted(0, () -> 0);
+        store.reviewCaches(0);
         set(bytes("later"), string(1000, 2, LATER));
         bench.commit();
         assertArrayEquals(SplitRow.head(string(1000, 2, LATER)), cached(bytes("later")));

@@ -109,7 +109,7 @@ class ValueFirstReadsTest {
 
     private void readAllAndScan() {
         IntStream.range(0, KEYS).forEach(this::check);
-        store.reclaimDeleted(0, () -> 0); // notices that the store exceeds the row cache
+        store.reviewCaches(0); // notices that the store exceeds the row cache
         while (store.scanValues()) {
             // The first steps only prepare the scan.
         }
