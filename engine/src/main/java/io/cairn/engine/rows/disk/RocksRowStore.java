@@ -60,6 +60,7 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
+import io.cairn.engine.rows.rocks.LinkedCopy;
 
 /**
  * The on-disk row store: RocksDB behind a write buffer and caches. This class assembles these layers and writes
@@ -634,7 +635,7 @@ public final class RocksRowStore implements DiskStore {
         buffer.between(() -> {
             buffer.flush(guard);
             manifestCopy.requireIntact();
-            writer.linkFlushed(directory);
+            LinkedCopy.create(database, this.directory, directory);
         });
     }
 
@@ -642,7 +643,7 @@ public final class RocksRowStore implements DiskStore {
     public void linkPersisted(Path directory) {
         buffer.between(() -> {
             manifestCopy.requireIntact();
-            writer.linkFlushed(directory);
+            LinkedCopy.create(database, this.directory, directory);
             files.linkUnfinished(directory);
         });
     }

@@ -38,7 +38,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes to an open RocksDB instance, and flushes, compacts, deletes and links its files.
+ * Writes to an open RocksDB instance, and flushes, compacts and deletes its files.
  *
  * <p>After a flush fails on a full disk, RocksDB rejects writes for several seconds, so no flush is started that would
  * not fit.
@@ -99,53 +99,6 @@ public final class RocksWriter implements AutoCloseable {
     }
 
     // ---- files
-
-    /**
-     * Creates an independent database in a new directory from this one's flushed data. It writes nothing to this
-     * database, so it works even after RocksDB has stopped accepting writes. On failure the directory is removed.
-     * RocksDB's own checkpoint is not used, because it blocks while compaction is behind.
-     */
-    public void linkFlushed(Path to) {
-        database.work("link its files", db -> {
-            db.disableFileDeletions();
-            try {
-                RocksDB.LiveFiles live = db.getLiveFiles(false);
-                Files.createDirectories(to);
-                for (String file : live.files) {
-                    link(file.substring(file.lastIndexOf('/') + 1), live.manifestFileSize, to);
-                }
-                LocalFiles.sync(to);
-            } catch (IOException e) {
-                RocksCheckpoint.remove(to);
-                throw RocksFailures.of("link its files", e);
-            } finally {
-                db.enableFileDeletions();
-            }
-        });
-    }
-
-    private void link(String name, long manifestBytes, Path to) throws IOException {
-        Path file = directory.resolve(name);
-        if (name.endsWith(".sst") || name.endsWith(".blob")) {
-            Files.createLink(to.resolve(name), file); // these files are immutable
-        } else if (name.startsWith("MANIFEST-")) {
-            copy(file, to.resolve(name), manifestBytes);
-            Files.writeString(to.resolve("CURRENT"), name + "\n");
-            LocalFiles.sync(to.resolve("CURRENT"));
-        } else if (!name.equals("CURRENT")) {
-            copy(file, to.resolve(name), Files.size(file));
-        }
-    }
-
-    private static void copy(Path from, Path to, long bytes) throws IOException {
-        try (FileChannel in = FileChannel.open(from, StandardOpenOption.READ);
-                FileChannel out = FileChannel.open(to, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-            for (long at = 0; at < bytes; ) {
-                at += in.transferTo(at, bytes - at, out);
-            }
-            out.force(true);
-        }
-    }
 
     /** Throws unless the disk has space for {@code more} bytes in addition to the content of RocksDB's memtables. */
     void requireSpace(String what, long more) {
