@@ -45,7 +45,7 @@ public final class Collector {
     private static final long BYTES_SINGLY = 8 << 20;
     private static final int KEYS_PER_BATCH = 1024;
     private static final long KEY_BYTES_PER_BATCH = LargeRows.THRESHOLD_BYTES;
-    private static final long BYTES_RECLAIMED = 128 << 20;
+    private static final long BYTES_PURGED = 128 << 20;
 
     private static final long LEFT_IN_PLACE = -1;
 
@@ -115,7 +115,7 @@ public final class Collector {
             done = collectVersions(keyspace, versions);
             collections.add(done);
         } else {
-            reclaimCollected();
+            purgeCollected();
         }
         List<byte[]> namespaces = marks(keyspace, SystemRows.TRASHED_NAMESPACE, MARKS_PER_RUN);
         if (!namespaces.isEmpty() && !collectSmall(keyspace, namespaces)) {
@@ -164,7 +164,7 @@ public final class Collector {
                 keyspace.store().drop(large); // must happen before the marks are deleted
             }
         });
-        reclaim(keyspace.store(), marks, bytes);
+        purge(keyspace.store(), marks, bytes);
         return bytes.size();
     }
 
@@ -172,14 +172,14 @@ public final class Collector {
      * Reclaims disk space immediately where much was deleted. Consecutive versions are reclaimed together because their
      * rows share SST files, and infrequently because each call flushes the memtable.
      */
-    private void reclaim(RowStore store, List<byte[]> marks, List<Long> bytes) {
+    private void purge(RowStore store, List<byte[]> marks, List<Long> bytes) {
         for (int i = 0; i < bytes.size(); i++) {
             long version = version(marks.get(i));
             if (bytes.get(i) == LEFT_IN_PLACE) {
                 continue;
             }
-            if (store != collected || version != end || collectedBytes >= BYTES_RECLAIMED) {
-                reclaimCollected();
+            if (store != collected || version != end || collectedBytes >= BYTES_PURGED) {
+                purgeCollected();
                 collected = store;
                 first = version;
             }
@@ -187,16 +187,16 @@ public final class Collector {
             collectedBytes += bytes.get(i);
         }
         if (bytes.size() == marks.size() && marks.size() < MARKS_PER_RUN) {
-            reclaimCollected();
+            purgeCollected();
         }
     }
 
-    private void reclaimCollected() {
+    private void purgeCollected() {
         if (collected instanceof DiskStore store && store == context.keyspace().store()) {
             byte[] from = SystemRows.versionStart(first);
             byte[] to = SystemRows.versionStart(end);
-            store.reclaim(Family.ROWS, from, to, collectedBytes);
-            store.reclaim(Family.SCORES, from, to, 0);
+            store.compactions().purge(Family.ROWS, from, to, collectedBytes);
+            store.compactions().purge(Family.SCORES, from, to, 0);
         }
         collected = null;
         collectedBytes = 0;
@@ -336,7 +336,7 @@ public final class Collector {
         keyspace.store().drop(List.of(new RowRange(Family.META, from, to)));
         keyspace.maintain(batch -> batch.delete(Family.SYSTEM, mark));
         if (keyspace.store() instanceof DiskStore disk) {
-            disk.reclaim(Family.META, from, to, 0);
+            disk.compactions().purge(Family.META, from, to, 0);
         }
     }
 

@@ -102,14 +102,14 @@ public final class Janitor {
                 retaining,
                 deletions,
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect),
-                new Task("level0-merge", () -> IDLE_MILLIS, context, this::mergeFlushedFiles));
+                new Task("level0-merge", () -> IDLE_MILLIS, context, this::mergeLevel0));
         Task scans = new Task("value-scan", () -> IDLE_MILLIS, context, this::scanValues);
         ReferenceCheck references =
                 new ReferenceCheck(context, data, () -> closed || space.isBelow(REPLACED_SPACE_FACTOR));
         Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task reviews = new Task("cache-review", () -> IDLE_MILLIS, context, this::reviewCaches);
-        Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::reclaimDeleted);
+        Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::compact);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
@@ -269,7 +269,7 @@ public final class Janitor {
         retention.runOnce();
         if (context.keyspace().store() instanceof DiskStore disk) {
             // The disk of a store with a limit is sized for twice that limit, however much is free now.
-            disk.usableBytes(active.usableBytes(), diskEvictor.maxBytes() > 0 ? 0 : space.spareBytes());
+            disk.compactions().adjustOptions(active.usableBytes(), diskEvictor.maxBytes() > 0 ? 0 : space.spareBytes());
         }
         return false;
     }
@@ -306,10 +306,10 @@ public final class Janitor {
         return false;
     }
 
-    private boolean mergeFlushedFiles() {
+    private boolean mergeLevel0() {
         Keyspace keyspace = context.keyspace();
         if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null) {
-            disk.mergeFlushedFiles(space.spareBytes());
+            disk.compactions().mergeLevel0(space.spareBytes());
         }
         return false;
     }
@@ -342,11 +342,11 @@ public final class Janitor {
         return collector.runOnce();
     }
 
-    private boolean reclaimDeleted() {
+    private boolean compact() {
         Keyspace keyspace = context.keyspace();
         // On a nearly full disk, Reclaimer compacts.
         if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null && space.spareBytes() >= 0) {
-            disk.reclaimDeleted(clock.monotonicMillis(), space::spareBytes);
+            disk.compactions().runBackground(clock.monotonicMillis(), space::spareBytes);
         }
         return false;
     }

@@ -47,7 +47,7 @@ final class Reclaimer {
         long started = Stopwatch.nanos();
         try {
             if (keyspace.store() instanceof DiskStore disk) {
-                disk.compact();
+                disk.compactions().compactUrgently();
             }
             LOG.info(
                     "compacted to reclaim disk space millis={}",

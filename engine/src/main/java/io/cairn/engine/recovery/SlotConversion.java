@@ -161,7 +161,7 @@ final class SlotConversion {
         keyspace.store().drop(List.of(new RowRange(Family.META, from, to)));
         keyspace.maintain(batch -> batch.delete(Family.SYSTEM, mark));
         if (keyspace.store() instanceof DiskStore disk) {
-            disk.reclaim(Family.META, from, to, 0);
+            disk.compactions().purge(Family.META, from, to, 0);
         }
     }
 

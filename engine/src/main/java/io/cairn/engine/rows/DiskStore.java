@@ -135,40 +135,8 @@ public interface DiskStore extends RowStore {
     /** Registers a task for each flush. It starts once the rows are fixed, and ends before they become durable. */
     void beforeFlush(Runnable work);
 
-    /**
-     * Frees the disk space of a dropped range, if it is large enough to be worthwhile. The range must never be read
-     * again.
-     *
-     * @param minBytes a known lower bound on the size of the range
-     */
-    void reclaim(Family family, byte[] from, byte[] to, long minBytes);
-
-    /**
-     * Frees the disk space of deleted rows that the compactions caused by writes do not reach, and rewrites files
-     * in a better form. One thread calls this about once per second. It may run a compaction, which takes long.
-     *
-     * @param spareBytes returns the disk space that may be used before writes are refused
-     */
-    void reclaimDeleted(long nowMillis, LongSupplier spareBytes);
-
-    /** Merges the small files of recent flushes, if the given disk space allows it. One thread calls this after writes. */
-    void mergeFlushedFiles(long spareBytes);
-
-    /**
-     * Reports the usable disk space, so that background compactions can be sized to fit. One thread calls this at least
-     * once per second.
-     *
-     * @param spareBytes the part of it on which outdated rows may draw, so that compactions write less
-     */
-    void usableBytes(long bytes, long spareBytes);
-
-    /**
-     * Runs a full compaction, which frees all space used by deleted rows. It takes as long as reading the entire store.
-     */
-    void compact();
-
-    /** The paced compaction of the whole store, whose work {@link #reclaimDeleted} does. */
-    ManualCompaction manualCompaction();
+    /** The compactions that writes do not cause. */
+    Compactions compactions();
 
     /**
      * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait

@@ -2,6 +2,7 @@ package io.cairn.engine.rows;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,5 +40,10 @@ public record RowRange(Family family, byte[] from, byte[] to) {
         long version = ByteBuffer.wrap(from).getLong();
         long end = ByteBuffer.wrap(to).getLong();
         return end == version || (end == version + 1 && to.length == Long.BYTES) ? version : -1;
+    }
+
+    /** Returns this range and, if it has heads, the range of their value rows. */
+    public List<RowRange> withValues() {
+        return family == Family.META ? List.of(this, new RowRange(Family.VALUES, from, to)) : List.of(this);
     }
 }

@@ -5,8 +5,8 @@
  * ({@link io.cairn.engine.rows.GapCursor}).
  *
  * <p>It knows nothing about value types, expiry or the WAL, and all of {@code engine} may use it. The subpackages
- * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer} and {@code cache} are
- * components of the disk store; {@code bulk} builds the files of a new store.
+ * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer}, {@code cache} and
+ * {@code compaction} are components of the disk store; {@code bulk} builds the files of a new store.
  */
 @NullMarked
 package io.cairn.engine.rows;

@@ -147,7 +147,7 @@ class CorruptionTest {
             assertEquals(2, engine.janitor().collected());
             assertEquals(0, engine.janitor().uncollected());
 
-            engine.keyspace().diskStore().compact();
+            engine.keyspace().diskStore().compactions().compactUrgently();
             run(engine, "SET", "key", "v");
             engine.keyspace().store().flush();
             assertNull(engine.keyspace().failure(), "no compaction has read a corrupt file");

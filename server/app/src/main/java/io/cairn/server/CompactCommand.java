@@ -31,10 +31,10 @@ final class CompactCommand {
         if (!(engine.keyspace().store() instanceof DiskStore store)) {
             throw new CommandException("ERR COMPACT requires engine rocksdb");
         }
-        if (cancels && !store.manualCompaction().cancel()) {
+        if (cancels && !store.compactions().manual().cancel()) {
             throw new CommandException("ERR no manual compaction is in progress");
         }
-        if (!cancels && !store.manualCompaction().start()) {
+        if (!cancels && !store.compactions().manual().start()) {
             throw new CommandException("ERR a manual compaction is already in progress");
         }
         return Reply.OK;

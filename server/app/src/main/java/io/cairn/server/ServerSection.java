@@ -179,7 +179,7 @@ final class ServerSection {
                     .add("scrub_verified_bytes", scrub.verifiedBytes())
                     .add("scrub_rewritten_files", scrub.rewrittenFiles());
             ManualCompaction.Status compaction = engine.keyspace().store() instanceof DiskStore disk
-                    ? disk.manualCompaction().status()
+                    ? disk.compactions().manual().status()
                     : ManualCompaction.Status.INITIAL;
             fields.add("compact_in_progress", compaction.isInProgress() ? 1 : 0)
                     .add("compact_progress_percent", compaction.percent())

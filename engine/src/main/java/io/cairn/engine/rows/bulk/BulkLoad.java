@@ -9,6 +9,7 @@ import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.Table;
+import io.cairn.engine.rows.rocks.RocksCompactions;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.engine.rows.rocks.RocksTuning;
@@ -21,7 +22,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,6 +57,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
 
     private final RocksDatabase database;
     private final RocksWriter writer;
+    private final RocksCompactions compactions;
     private final SstIngester files;
     private final long tableBytes;
     private final Writer own;
@@ -69,6 +70,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         tuning.databaseOptions().setErrorIfExists(isNew);
         this.database = RocksDatabase.open(directory, tuning, false);
         this.writer = new RocksWriter(database, directory);
+        this.compactions = new RocksCompactions(database);
         try {
             this.files = new SstIngester(database, writer, directory);
         } catch (RuntimeException e) {
@@ -134,7 +136,9 @@ public final class BulkLoad implements RowSink, AutoCloseable {
             }
             last = rows.key();
         }
-        writer.deleteFiles(new RowRange(family, from, Arrays.copyOf(last, last.length + 1)));
+        byte[] to = RowCursor.successor(last);
+        writer.deleteFiles(new RowRange(family, from, to));
+        compactions.compactRange(family, from, to, false, true, () -> false);
     }
 
     @Override
@@ -255,7 +259,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         own.flush();
         for (Family family : List.of(Family.SYSTEM, Family.EXPIRES)) {
             if (database.level0Files(family) > SMALL_FILES_MAX) {
-                writer.compact(family);
+                compactions.compact(family);
             }
         }
     }
@@ -288,7 +292,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
         if (database.level0Files(family) > level0FilesMax) {
             database.limitReadAhead(
                     database.level0Files(family), database.tuning().options().workBytes());
-            writer.compact(family);
+            compactions.compact(family);
         }
     }
 
@@ -298,7 +302,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
             database.limitReadAhead(
                     database.level0Files(Family.META),
                     database.tuning().options().workBytes());
-            writer.compactUpperLevels(Family.META);
+            compactions.compactUpperLevels(Family.META);
         }
         compactAbove(LEVEL_0_FILES_MAX, Family.META);
         return writer.countRows(Family.META);
@@ -308,6 +312,7 @@ public final class BulkLoad implements RowSink, AutoCloseable {
     @Override
     public void close() {
         failure.compareAndSet(null, new StorageException("bulk load is closed"));
+        compactions.cancelAll();
         writer.close();
     }
 

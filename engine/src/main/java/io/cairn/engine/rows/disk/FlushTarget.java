@@ -22,6 +22,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
+import io.cairn.engine.rows.compaction.OptionTuner;
 
 /**
  * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the current value
@@ -37,6 +38,7 @@ final class FlushTarget implements WriteBuffer.Target {
     private final KeyFilter keys;
     private final ValueFirstReads valueFirst;
     private final CompactionPacer pacer;
+    private final OptionTuner tuner;
     private final ManifestCopy manifestCopy;
     private final StateCopy stateCopy;
     private final BackgroundErrors backgroundErrors;
@@ -53,6 +55,7 @@ final class FlushTarget implements WriteBuffer.Target {
             KeyFilter keys,
             ValueFirstReads valueFirst,
             CompactionPacer pacer,
+            OptionTuner tuner,
             ManifestCopy manifestCopy,
             StateCopy stateCopy,
             BackgroundErrors backgroundErrors,
@@ -63,6 +66,7 @@ final class FlushTarget implements WriteBuffer.Target {
         this.keys = keys;
         this.valueFirst = valueFirst;
         this.pacer = pacer;
+        this.tuner = tuner;
         this.manifestCopy = manifestCopy;
         this.stateCopy = stateCopy;
         this.backgroundErrors = backgroundErrors;
@@ -114,7 +118,8 @@ final class FlushTarget implements WriteBuffer.Target {
             }
         }
         valueFirst.flushed(memtable);
-        pacer.flushed(memtable, files.valueCompression());
+        pacer.flushed(memtable);
+        tuner.flushed(memtable, files.valueCompression());
         scoreBlocks.flushed(memtable.table(Family.SCORES));
     }
 

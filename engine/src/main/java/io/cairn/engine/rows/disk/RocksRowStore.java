@@ -2,6 +2,7 @@ package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CollectionPart;
+import io.cairn.engine.rows.Compactions;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Corruption;
@@ -9,7 +10,6 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
@@ -27,11 +27,13 @@ import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.compaction.OptionTuner;
+import io.cairn.engine.rows.compaction.StoreCompactions;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.CompressionStatistics;
 import io.cairn.engine.rows.rocks.CopySize;
-import io.cairn.engine.rows.rocks.Level0Merger;
+import io.cairn.engine.rows.rocks.LinkedCopy;
 import io.cairn.engine.rows.rocks.ManifestCopy;
 import io.cairn.engine.rows.rocks.RocksCheckpoint;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -54,13 +56,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.RocksDB;
-import io.cairn.engine.rows.rocks.LinkedCopy;
 
 /**
  * The on-disk row store: RocksDB behind a write buffer and caches. This class assembles these layers and writes
@@ -86,8 +85,6 @@ public final class RocksRowStore implements DiskStore {
     /** Long rows reach RocksDB in a single write batch together with those of a full memtable, and must fit into it. */
     private static final long BATCH_BYTES_MAX = Integer.MAX_VALUE - (64L << 20);
 
-    private static final long MIN_RECLAIM_BYTES = 8 << 20;
-
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final RocksOptions options;
@@ -97,8 +94,6 @@ public final class RocksRowStore implements DiskStore {
     private final ReentrantLock writing = new ReentrantLock();
     private final PendingCacheUpdates cacheUpdates = new PendingCacheUpdates(writing);
     private final SstIngester files;
-    private final CompactionPacer pacer;
-    private final Level0Merger level0;
     private final ManifestCopy manifestCopy;
     private final BackgroundErrors backgroundErrors;
     private final FlushTarget target;
@@ -109,7 +104,7 @@ public final class RocksRowStore implements DiskStore {
     private final ValueFirstReads valueFirst;
     private final RowReader reader;
     private final @Nullable KeyLoader loader;
-    private final BackgroundCompactor compactor;
+    private final StoreCompactions compactions;
     private final TableSizes tables;
     private final CompressionStatistics compression;
     private final ReadPool readPool;
@@ -121,8 +116,8 @@ public final class RocksRowStore implements DiskStore {
         this.directory = directory;
         this.readPool = new ReadPool(database.reads());
         this.files = new SstIngester(database, writer, directory);
-        this.pacer = new CompactionPacer(database);
-        this.level0 = new Level0Merger(database, writer);
+        CompactionPacer pacer = new CompactionPacer(database);
+        OptionTuner tuner = new OptionTuner(database, writer::usableBytes);
         this.manifestCopy = new ManifestCopy(database, directory);
         this.backgroundErrors = new BackgroundErrors(database, directory, options);
         StateCopy stateCopy = new StateCopy(database, directory);
@@ -136,6 +131,7 @@ public final class RocksRowStore implements DiskStore {
                 keys,
                 valueFirst,
                 pacer,
+                tuner,
                 manifestCopy,
                 stateCopy,
                 backgroundErrors,
@@ -143,7 +139,7 @@ public final class RocksRowStore implements DiskStore {
                 cacheUpdates,
                 new ScoreBlockLoader(database, compression, readPool));
         this.buffer = new WriteBuffer(target, options.writeBufferBytes(), directory, files.flushedFrame());
-        this.compactor = new BackgroundCompactor(database, writer, pacer, buffer, directory, options);
+        this.compactions = new StoreCompactions(database, writer, tuner, pacer, buffer, directory, options);
         this.tables = new TableSizes(directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
@@ -508,14 +504,9 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public void drop(List<RowRange> ranges) {
-        buffer.drop(ranges.stream().flatMap(RocksRowStore::withValues).toList());
+        buffer.drop(
+                ranges.stream().flatMap(range -> range.withValues().stream()).toList());
         ranges.forEach(caches::dropped);
-    }
-
-    private static Stream<RowRange> withValues(RowRange range) {
-        return range.family() == Family.META
-                ? Stream.of(range, new RowRange(Family.VALUES, range.from(), range.to()))
-                : Stream.of(range);
     }
 
     @Override
@@ -553,60 +544,10 @@ public final class RocksRowStore implements DiskStore {
         target.beforeFlush(work);
     }
 
-    /**
-     * Deletes the SST files within the range. File deletion takes effect immediately, so the logical deletion is
-     * flushed first. Otherwise a crash could bring back a collection with missing rows, and the WAL would be replayed
-     * on top of it.
-     */
-    @Override
-    public void reclaim(Family family, byte[] from, byte[] to, long minBytes) {
-        List<RowRange> dropped = withValues(new RowRange(family, from, to)).toList();
-        if (minBytes >= MIN_RECLAIM_BYTES
-                || dropped.stream()
-                                .mapToLong(range -> writer.bytes(range.family(), from, to))
-                                .sum()
-                        >= MIN_RECLAIM_BYTES) {
-            flush();
-            dropped.forEach(writer::deleteFiles);
-        }
-    }
-
     @Override
     public void reviewCaches(long nowMillis) {
         tables.update(database.fileBytes());
         caches.maintain(nowMillis);
-    }
-
-    @Override
-    public void reclaimDeleted(long nowMillis, LongSupplier spareBytes) {
-        writer.adjustBlobCollection();
-        compactor.runOnce(nowMillis, spareBytes);
-    }
-
-    @Override
-    public void mergeFlushedFiles(long spareBytes) {
-        level0.runOnce(spareBytes);
-    }
-
-    @Override
-    public void usableBytes(long bytes, long spareBytes) {
-        // Changing options writes a file, and no compaction can run on a full disk anyway.
-        if (bytes >= RocksWriter.OPTIONS_BYTES) {
-            writer.limitCompactionSize(bytes);
-            pacer.sizeLevels(spareBytes);
-        }
-    }
-
-    @Override
-    public void compact() {
-        try {
-            flush();
-            pacer.urgently(writer::compactAll);
-        } catch (StorageException e) {
-            if (!database.isClosed()) { // closing cancels the compaction
-                throw e;
-            }
-        }
     }
 
     @Override
@@ -615,14 +556,13 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public ManualCompaction manualCompaction() {
-        return compactor.manual();
+    public Compactions compactions() {
+        return compactions;
     }
 
     @Override
     public void cancelCompactions() {
-        pacer.lift();
-        writer.cancelCompactions();
+        compactions.cancel();
         files.suspendPacing();
     }
 
@@ -703,7 +643,7 @@ public final class RocksRowStore implements DiskStore {
         tables.stats(stats);
         stats.put("max_open_files", (long) options.openFilesLimit());
         buffer.stats(stats);
-        compactor.stats(stats);
+        compactions.stats(stats);
         target.stats(stats);
         reader.stats(stats);
         valueFirst.stats(stats);
@@ -725,8 +665,7 @@ public final class RocksRowStore implements DiskStore {
     @Override
     public void close() {
         caches.saveHotRows();
-        pacer.lift();
-        files.suspendPacing();
+        cancelCompactions();
         buffer.close();
         keyFilter.close();
         if (!database.isClosed()) {

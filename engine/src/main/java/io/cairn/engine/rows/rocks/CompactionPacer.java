@@ -61,8 +61,6 @@ public final class CompactionPacer {
 
     private final RocksDatabase database;
     private final CompactionDebt debts;
-    private final LevelSizer levels;
-    private final Level0Limits level0;
     private final long memtableBytes;
     private final AtomicInteger urgent = new AtomicInteger();
     private volatile double debt;
@@ -84,28 +82,27 @@ public final class CompactionPacer {
         this.memtableBytes =
                 Math.max(MEMTABLE_BYTES_MIN, database.tuning().options().writeBufferBytes());
         this.debts = new CompactionDebt(database, memtableBytes);
-        this.levels = new LevelSizer(database, Stopwatch::nanos);
-        this.level0 = new Level0Limits(database);
     }
 
-    /** Accounts for a memtable that RocksDB has received, and for the {@link SstIngester#valueCompression}. */
-    public void flushed(Memtable memtable, double valueCompression) {
+    /** Accounts for a memtable that RocksDB has received. */
+    public void flushed(Memtable memtable) {
         for (Family family : Family.values()) {
             Table table = memtable.table(family);
             debts.flushed(family, table.bytes(), table.replacingShare());
-            level0.flushed(family, table.bytes());
         }
-        // Level 0 keeps its size in bytes, unless that would take too many compressed files.
-        double excess = database.tuning().compressesTop(LevelTargets.RAISED_FAMILY)
-                ? Math.max(1, valueCompression / LevelTargets.COMPRESSED_FILES_FACTOR)
-                : 1;
-        levels.flushed((long) (memtable.table(LevelTargets.RAISED_FAMILY).bytes() / excess));
     }
 
-    /** Adjusts the {@link LevelTargets}, which may use part of the given disk space. Call it about once per second. */
-    public void sizeLevels(long spareBytes) {
-        levels.adjust(spareBytes);
-        level0.adjust();
+    /** The rate at which the inputs of compactions may be verified. */
+    public long verifiedBytesPerSecond() {
+        long[] rate = {UNLIMITED_BYTES_PER_SECOND};
+        database.work("read the rate limit", db -> {
+            RateLimiter limiter = database.tuning().compactionLimiter();
+            if (limiter != null) {
+                rate[0] = limiter.getBytesPerSecond();
+            }
+        });
+        // A lower rate only limits CPU time, of which checksums need little.
+        return Math.max(YIELDING_BYTES_PER_SECOND, rate[0]);
     }
 
     /** The debt at the last update. */

@@ -4,10 +4,8 @@ import io.cairn.engine.rows.Family;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.TableProperties;
@@ -18,12 +16,11 @@ import org.rocksdb.TableProperties;
  * <p><i>Immutable.</i>
  *
  * @param version identifies the set of files
- * @param baseLevel the level into which level 0 is compacted
  * @param files the SST files by level; those of level 0 from the newest to the oldest, and the others by key
  */
-public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst> files) {
+public record FamilyFiles(long version, long blobBytes, List<Sst> files) {
     /** The files before the first reading. */
-    public static final FamilyFiles UNKNOWN = new FamilyFiles(-1, 0, 0, List.of());
+    public static final FamilyFiles UNKNOWN = new FamilyFiles(-1, 0, List.of());
 
     /**
      * One SST file.
@@ -101,66 +98,12 @@ public record FamilyFiles(long version, int baseLevel, long blobBytes, List<Sst>
                 }
             }
         });
-        int base = (int) database.property(family, "rocksdb.base-level");
-        return new FamilyFiles(
-                current, base, database.property(family, "rocksdb.live-blob-file-size"), List.copyOf(found));
+        return new FamilyFiles(current, database.property(family, "rocksdb.live-blob-file-size"), List.copyOf(found));
     }
 
     /** Whether these are still the files of the column family. */
     boolean isCurrent(RocksDatabase database, Family family) {
         return version == database.property(family, "rocksdb.current-super-version-number");
-    }
-
-    /**
-     * Returns about the files that a compaction between two inclusive bounds reads. It merges the files of each level that
-     * are in the range with all that they overlap in the next level. Files of level 0 that overlap are merged together.
-     *
-     * @param maxCompactionBytes RocksDB's limit on how much a file that it writes may overlap in the next level
-     */
-    public List<Sst> inputs(byte @Nullable [] from, byte @Nullable [] to, long maxCompactionBytes) {
-        List<Sst> inputs = new ArrayList<>();
-        List<Sst> above = List.of();
-        for (int level : files.stream().mapToInt(Sst::level).distinct().toArray()) {
-            List<Sst> ofLevel =
-                    files.stream().filter(file -> file.level == level).toList();
-            List<Sst> merged = touched(ofLevel, from, to, List.of());
-            for (int known = 0; level == 0 && merged.size() > known; ) {
-                known = merged.size();
-                merged = touched(ofLevel, from, to, merged);
-            }
-            if (level == 0) {
-                inputs.addAll(merged);
-                continue;
-            }
-            // The level above may keep its files, or get new ones with the keys of any input so far.
-            Set<Sst> read = new LinkedHashSet<>(touched(ofLevel, from, to, above));
-            List<Sst> reached = touched(ofLevel, from, to, inputs);
-            read.addAll(level > baseLevel ? near(reached, from, to, maxCompactionBytes) : reached);
-            inputs.addAll(read);
-            above = merged;
-        }
-        return inputs;
-    }
-
-    /** Returns the files of a level that overlap a range, and up to the given size of files on each side of it. */
-    private static List<Sst> near(List<Sst> level, byte @Nullable [] from, byte @Nullable [] to, long maxBytes) {
-        int first =
-                (int) level.stream().filter(file -> !file.overlaps(from, null)).count();
-        int end = (int) level.stream().filter(file -> file.overlaps(null, to)).count();
-        for (long left = maxBytes; first > 0 && level.get(first - 1).bytes <= left; first--) {
-            left -= level.get(first - 1).bytes;
-        }
-        for (long left = maxBytes; end < level.size() && level.get(end).bytes <= left; end++) {
-            left -= level.get(end).bytes;
-        }
-        return level.subList(first, end);
-    }
-
-    private static List<Sst> touched(List<Sst> level, byte @Nullable [] from, byte @Nullable [] to, List<Sst> others) {
-        return level.stream()
-                .filter(file -> file.overlaps(from, to)
-                        || others.stream().anyMatch(other -> file.overlaps(other.firstKey, other.lastKey)))
-                .toList();
     }
 
     /** Sums a quantity over all SST files. */

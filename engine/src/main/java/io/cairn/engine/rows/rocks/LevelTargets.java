@@ -15,15 +15,15 @@ import org.rocksdb.MutableColumnFamilyOptionsInterface;
  * @param filesPerFlush the factor for the limits on level 0 files. The files of one flush do not overlap, so a point
  *     read checks only one of them. A cursor still seeks in each.
  */
-record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPerFlush) {
+public record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPerFlush) {
     /** The only column family whose base size is raised. */
-    static final Family RAISED_FAMILY = Family.VALUES;
+    public static final Family RAISED_FAMILY = Family.VALUES;
 
     /** The number of flushes that fill level 0 at most, while the base size is raised. */
-    static final int RAISED_FILES = 32;
+    public static final int RAISED_FILES = 32;
 
     /** It may hold this many times as many if they are compressed. */
-    static final double COMPRESSED_FILES_FACTOR = 1.5;
+    public static final double COMPRESSED_FILES_FACTOR = 1.5;
 
     private static final int DATA_PART = 5;
     private static final int SPARE_PART = 8;
@@ -43,26 +43,27 @@ record LevelTargets(ColumnFamilyOptions configured, long baseBytes, int filesPer
      *   <li>An eighth of the spare disk space, because RocksDB cannot split the compaction of level 0 to make it fit.
      * </ul>
      */
-    static LevelTargets fitting(ColumnFamilyOptions configured, long flushedBytes, long dataBytes, long spareBytes) {
+    public static LevelTargets fitting(
+            ColumnFamilyOptions configured, long flushedBytes, long dataBytes, long spareBytes) {
         long bytes = Math.min(flushedBytes, Math.min(dataBytes / DATA_PART, spareBytes / SPARE_PART));
         return new LevelTargets(configured, Math.max(configured.maxBytesForLevelBase(), bytes), 1);
     }
 
-    LevelTargets withFilesPerFlush(int files) {
+    public LevelTargets withFilesPerFlush(int files) {
         return new LevelTargets(configured, baseBytes, files);
     }
 
-    boolean isRaised() {
+    public boolean isRaised() {
         return baseBytes > configured.maxBytesForLevelBase();
     }
 
     /** The number of files that level 0 can have although compaction is not behind. */
-    int level0Files() {
+    public int level0Files() {
         return files(level0Flushes());
     }
 
     /** The same in flushes. */
-    int level0Flushes() {
+    public int level0Flushes() {
         if (!isRaised()) {
             return configured.level0FileNumCompactionTrigger();
         }

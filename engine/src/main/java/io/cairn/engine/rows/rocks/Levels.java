@@ -11,9 +11,9 @@ import java.util.List;
  * @param upperBytes the size of all levels above the last one that has files
  * @param largestBytes the size of the largest level, which under a fast load is not always the last one
  */
-record Levels(int level0Files, long upperBytes, long lastBytes, long largestBytes) {
+public record Levels(int level0Files, long upperBytes, long lastBytes, long largestBytes) {
     /** Parses a table with two header lines, and then the number, the files and the MiB of each level. */
-    static Levels of(RocksDatabase database, Family family) {
+    public static Levels of(RocksDatabase database, Family family) {
         List<String[]> levels = database.text(family, "rocksdb.levelstats")
                 .lines()
                 .skip(2)

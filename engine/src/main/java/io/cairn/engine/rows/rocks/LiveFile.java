@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.SstFileMetaData;
 
 /**
@@ -11,8 +13,8 @@ import org.rocksdb.SstFileMetaData;
  * @param lastKey its last key, or an upper bound if that is long
  * @param isBeingCompacted false also if that is unknown
  */
-@SuppressWarnings("ArrayRecordComponent") // never compared
-record LiveFile(
+@SuppressWarnings("ArrayRecordComponent") // compared only within one listing
+public record LiveFile(
         String name,
         int level,
         long bytes,
@@ -20,6 +22,12 @@ record LiveFile(
         byte[] lastKey,
         long lastSequence,
         boolean isBeingCompacted) {
+    /** Whether the file may have keys between two inclusive bounds. A null bound means no bound. */
+    public boolean overlaps(byte @Nullable [] from, byte @Nullable [] to) {
+        return (from == null || Arrays.compareUnsigned(lastKey, from) >= 0)
+                && (to == null || Arrays.compareUnsigned(firstKey, to) <= 0);
+    }
+
     static LiveFile of(int level, SstFileMetaData file) {
         return new LiveFile(
                 nameOf(file.fileName()),

@@ -24,9 +24,9 @@ import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -97,13 +97,12 @@ public final class RocksDatabase {
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private final ManifestListing manifestListing;
     private volatile Corruption corruption = new Corruption();
-    private final List<LevelTargets> targets; // by column family
+    private final Map<Family, MutableOptions> options = new ConcurrentHashMap<>();
     private volatile boolean areCompactionsResumed;
     private volatile boolean isCacheHeld;
 
     private RocksDatabase(
             String what, RocksDB db, RocksTuning tuning, List<ColumnFamilyHandle> handles, List<LevelTargets> targets) {
-        this.targets = new CopyOnWriteArrayList<>(targets);
         this.gate = new Gate(what);
         this.db = db;
         this.directory = Path.of(db.getName());
@@ -112,6 +111,7 @@ public final class RocksDatabase {
         this.isStrict = tuning.databaseOptions().paranoidChecks();
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
         for (Family family : Family.values()) {
+            options.put(family, tuning.startOptions(family, targets.get(family.ordinal())));
             if (family.hasNamespace() && !lacks(family) && tuning.prefersRowCache()) {
                 admissions.put(family, new BlockAdmission(new FamilyBlocks(db, handle(family), tuning.statistics())));
             }
@@ -260,6 +260,11 @@ public final class RocksDatabase {
         }
     }
 
+    /** Runs a task that reads the {@link #tuning} or the {@link #targets}, which are freed when the database is closed. */
+    public void whileOpen(Runnable task) {
+        work("read its options", open -> task.run());
+    }
+
     /** The files in which this database has found corruption. */
     public Corruption corruption() {
         return corruption;
@@ -292,7 +297,7 @@ public final class RocksDatabase {
     }
 
     /** The SST files of a column family. They are listed again only after a change. */
-    List<LiveFile> sstFiles(Family family) {
+    public List<LiveFile> sstFiles(Family family) {
         long version = property(family, "rocksdb.current-super-version-number");
         Listing known = listings.get(family);
         if (known != null && known.version() == version) {
@@ -304,7 +309,7 @@ public final class RocksDatabase {
     }
 
     /** Lists the SST files by level; those of level 0 from the newest to the oldest, and the others by key. */
-    List<LiveFile> listFiles(Family family) {
+    public List<LiveFile> listFiles(Family family) {
         List<LiveFile> files = new ArrayList<>();
         work("list its files", open -> {
             List<LiveFile> shortened = manifestListing.list(open, family);
@@ -368,19 +373,24 @@ public final class RocksDatabase {
         return property(family, "rocksdb.live-sst-files-size") + blobBytes(family);
     }
 
-    /** The current targets of a column family. */
-    LevelTargets targets(Family family) {
-        return targets.get(family.ordinal());
+    /** The current options of a column family. */
+    public MutableOptions options(Family family) {
+        return Objects.requireNonNull(options.get(family));
     }
 
-    /** Changes the targets of a column family. RocksDB writes an options file. */
-    void setTargets(Family family, LevelTargets next) {
-        work("change the sizes of its levels", open -> {
-            MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder changed = MutableColumnFamilyOptions.builder();
-            next.applyTo(changed);
-            open.setOptions(handle(family), changed.build());
+    /** The current targets of a column family. */
+    public LevelTargets targets(Family family) {
+        return options(family).targets();
+    }
+
+    /** Changes the options of a column family, if they differ. RocksDB then writes an options file. */
+    public void setOptions(Family family, MutableOptions next) {
+        work("change its options", open -> {
+            for (MutableColumnFamilyOptions change : options(family).changesTo(next)) {
+                open.setOptions(handle(family), change);
+            }
         });
-        targets.set(family.ordinal(), next);
+        options.put(family, next);
     }
 
     // ---- reads
@@ -638,7 +648,7 @@ public final class RocksDatabase {
     }
 
     /** Whether automatic compactions are enabled now. The tuning has only the options at the start. */
-    boolean compactsAutomatically(Family family) {
+    public boolean compactsAutomatically(Family family) {
         int stripe = gate.enter();
         try {
             return areCompactionsResumed || !tuning.familyOptions(family).disableAutoCompactions();
@@ -650,6 +660,11 @@ public final class RocksDatabase {
     /** Whether RocksDB is compacting a column family or is about to. */
     public boolean isCompactionDue(Family family) {
         return compactsAutomatically(family) && property(family, "rocksdb.estimate-pending-compaction-bytes") > 0;
+    }
+
+    /** The level into which level 0 of a column family is compacted. */
+    public int baseLevel(Family family) {
+        return (int) property(family, "rocksdb.base-level");
     }
 
     /** The number of level 0 files in a column family. */

@@ -50,7 +50,7 @@ public final class RocksFailures {
     }
 
     /** The exception for a file system failure in the operation {@code what} on the database's files. */
-    static StorageException of(String what, IOException e) {
+    public static StorageException of(String what, IOException e) {
         String message = "row store could not " + what + ": " + e;
         return SystemError.NO_SPACE.isReportedBy(e)
                 ? new StoreFullException(message + ": free some disk space", e)

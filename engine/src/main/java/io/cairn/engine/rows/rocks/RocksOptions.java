@@ -159,7 +159,7 @@ public record RocksOptions(
     }
 
     /** The number of key ranges, each with a thread and a file, into which a flush divides rows of this size. */
-    int flushParts(long bytes) {
+    public int flushParts(long bytes) {
         return (int) Math.max(1, Math.min(flushThreads(), bytes / minFileBytes()));
     }
 

@@ -69,15 +69,15 @@ public final class RocksTuning implements AutoCloseable {
     /** The whole filter and index of a flushed file take at most this part of a shard. */
     private static final int WHOLE_FILTER_PART = 16;
 
-    /** The size of the files that compactions write, unless {@link RocksWriter#fitFileSize} lowers it. */
-    static final long FILE_BYTES = 64 << 20;
+    /** The size of the files that compactions write, unless {@code OptionTuner} lowers it. */
+    public static final long FILE_BYTES = 64 << 20;
 
     /** Every read checks these files, and more of them make writes no faster. */
     private static final int LEVEL_0_FILES = 12;
 
     private static final int LEVEL_0_MEMTABLES = 6;
 
-    /** The options that {@link LevelSizer} changes or relies on. */
+    /** The options that {@code LevelSizer} changes or relies on. */
     private static final List<String> LEVEL_OPTIONS = List.of(
             "compaction_style",
             "level_compaction_dynamic_level_bytes",
@@ -95,7 +95,7 @@ public final class RocksTuning implements AutoCloseable {
     private static final long COMPACTION_REFILL_MICROS = 20_000;
 
     /** While blob files are being collected, RocksDB starts compactions until their share of garbage is below this. */
-    static final double BLOB_GARBAGE_MAX = 0.25;
+    public static final double BLOB_GARBAGE_MAX = 0.25;
 
     /** RocksDB's default for the size of a compaction, in files of the target size. */
     private static final int COMPACTION_FILES = 25;
@@ -221,8 +221,8 @@ public final class RocksTuning implements AutoCloseable {
         return all;
     }
 
-    /** Whether {@link LevelSizer} may raise the targets of the levels, which it leaves to an operator who sets them. */
-    boolean sizesLevels() {
+    /** Whether {@code LevelSizer} may raise the targets of the levels, which it leaves to an operator who sets them. */
+    public boolean sizesLevels() {
         return sizesLevels;
     }
 
@@ -259,7 +259,7 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     /** Whether the flushed files and the base level of a column family are compressed too. */
-    boolean compressesTop(Family family) {
+    public boolean compressesTop(Family family) {
         return family == Family.VALUES && options.compression() == RocksOptions.Compression.LZ4_EARLY;
     }
 
@@ -282,8 +282,8 @@ public final class RocksTuning implements AutoCloseable {
         return of.enableBlobFiles() ? Math.max(1, of.minBlobSize()) : Long.MAX_VALUE;
     }
 
-    /** Whether a column family leaves it to {@link BlobCollection} to choose the age cutoff. */
-    boolean collectsBlobsOnDemand(Family family) {
+    /** Whether a column family leaves it to {@code BlobCollection} to choose the age cutoff. */
+    public boolean collectsBlobsOnDemand(Family family) {
         ColumnFamilyOptions of = families.get(family.ordinal()).getOptions();
         return of.enableBlobGarbageCollection() && of.blobGarbageCollectionAgeCutoff() == 0;
     }
@@ -301,12 +301,14 @@ public final class RocksTuning implements AutoCloseable {
     }
 
     /**
-     * The limit of one compaction with which a column family is opened. {@code RocksDB.getOptions} cannot provide it,
-     * because it fails in a locale with a decimal comma.
+     * The options with which a column family is opened. {@code RocksDB.getOptions} cannot provide them, because it fails
+     * in a locale with a decimal comma.
      */
-    long maxCompactionBytes(Family family) {
+    MutableOptions startOptions(Family family, LevelTargets targets) {
         ColumnFamilyOptions of = familyOptions(family);
-        return of.maxCompactionBytes() != 0 ? of.maxCompactionBytes() : COMPACTION_FILES * of.targetFileSizeBase();
+        long fileBytes = of.targetFileSizeBase();
+        long compactionBytes = of.maxCompactionBytes() != 0 ? of.maxCompactionBytes() : COMPACTION_FILES * fileBytes;
+        return new MutableOptions(targets, fileBytes, compactionBytes, of.blobGarbageCollectionAgeCutoff());
     }
 
     ColumnFamilyOptions familyOptions(Family family) {

@@ -91,7 +91,8 @@ class BackgroundWritesTest {
     private void idle(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            store.reclaimDeleted(nowMillis, spareBytes);
+            store.compactions().adjustOptions(Long.MAX_VALUE, 0);
+            store.compactions().runBackground(nowMillis, spareBytes);
         }
     }
 
@@ -313,11 +314,11 @@ class BackgroundWritesTest {
     void reclaimsTheBlobsOfADroppedRange() throws RocksDBException {
         open(0, "");
         put(0, 1, BLOB_BYTES);
-        store.compact();
+        store.compactions().compactUrgently();
         put(1, 40, BLOB_BYTES);
-        store.compact();
+        store.compactions().compactUrgently();
         store.drop(List.of(new RowRange(Family.ROWS, key(1), key(40))));
-        store.reclaim(Family.ROWS, key(1), key(40), 39 * BLOB_BYTES);
+        store.compactions().purge(Family.ROWS, key(1), key(40), 39 * BLOB_BYTES);
         assertTrue(storedBytes() < 2 * BLOB_BYTES, storedBytes() + " bytes");
         assertArrayEquals(value(0, BLOB_BYTES), store.get(Family.ROWS, key(0), ReadMode.DISK));
     }
@@ -329,7 +330,7 @@ class BackgroundWritesTest {
         put(0, 10, BLOB_BYTES);
         store.flush();
         delete(10, i -> i == 5);
-        store.compact();
+        store.compactions().compactUrgently();
         assertTrue(storedBytes() < 10 * BLOB_BYTES, storedBytes() + " bytes");
     }
 

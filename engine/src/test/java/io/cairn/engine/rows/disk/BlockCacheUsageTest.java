@@ -85,7 +85,7 @@ class BlockCacheUsageTest {
             store.write(batch);
         }
         store.flush();
-        store.compact();
+        store.compactions().compactUrgently();
     }
 
     /** Small blocks make lookups in a small store as scattered as in a large one. */

@@ -130,7 +130,7 @@ class KeyFilterModelTest {
                 store.link(root.resolve("store-" + (generation + 1)));
                 deleteAllBut(0);
                 insert(4000);
-                store.compact();
+                store.compactions().compactUrgently();
                 settle();
                 replaceStore();
                 model.clear();
@@ -200,7 +200,7 @@ class KeyFilterModelTest {
                 stat("scans") <= 2 && stat("bytes") >= 8 * smallest,
                 store.stats().toString());
         deleteAllBut(100);
-        store.compact();
+        store.compactions().compactUrgently();
         settle();
         assertEquals(smallest, stat("bytes"));
         assertEquals(100, stat("keys"));
@@ -294,7 +294,7 @@ class KeyFilterModelTest {
         assertEquals(KeyFilterState.OFF, store.keyFilterState());
         assertEquals(0, stat("scans"));
         deleteAllBut(1000);
-        store.compact();
+        store.compactions().compactUrgently();
         settle();
         assertEffective();
         assertNoKeyIsHidden();

@@ -81,7 +81,7 @@ class LargerThanMemoryTest {
     @Test
     void aLookupReadsAFewSmallBlocksAlthoughFiltersDoNotFit() {
         open(MIB, 0);
-        store.compact(); // one file, whose whole filter would be 1.5 MB
+        store.compactions().compactUrgently(); // one file, whose whole filter would be 1.5 MB
         store.reviewCaches(0);
         assertTrue(stat("filter_and_index_bytes") > stat("block_cache_capacity_bytes"));
 

@@ -108,7 +108,7 @@ class Level0FilesTest {
         try (RowView checkpoint = store.checkpoint(directory.resolve("checkpoint"))) {
             for (int i = 0; i < 30; i++) {
                 flushSmallFiles(1);
-                store.mergeFlushedFiles(Long.MAX_VALUE);
+                store.compactions().mergeLevel0(Long.MAX_VALUE);
                 assertTrue(names(true).size() <= 7, names(true).toString());
             }
             check(checkpoint, before);
@@ -124,7 +124,7 @@ class Level0FilesTest {
     void aLevel0ThatIsWorthItsCompactionIsLeftToRocksDb() {
         flush(IntStream.range(0, ROWS / 2));
         flushSmallFiles(5);
-        store.mergeFlushedFiles(Long.MAX_VALUE);
+        store.compactions().mergeLevel0(Long.MAX_VALUE);
         assertEquals(6, names(true).size());
     }
 
@@ -139,7 +139,7 @@ class Level0FilesTest {
                                 .build());
         for (int i = 0; i < 2 * trigger; i++) {
             flushSmallFiles(1);
-            store.mergeFlushedFiles(Long.MAX_VALUE);
+            store.compactions().mergeLevel0(Long.MAX_VALUE);
         }
         int files = files(Family.SYSTEM, true).size();
         assertTrue(files >= trigger && files < trigger + 4, files + " files");
@@ -148,15 +148,15 @@ class Level0FilesTest {
     @Test
     void nothingIsMergedOnAFullDiskOrDuringAShutdown() {
         flushSmallFiles(4);
-        store.mergeFlushedFiles(-1);
-        store.mergeFlushedFiles(100_000);
+        store.compactions().mergeLevel0(-1);
+        store.compactions().mergeLevel0(100_000);
         assertEquals(4, names(true).size());
-        store.mergeFlushedFiles(1_000_000);
+        store.compactions().mergeLevel0(1_000_000);
         assertEquals(1, names(true).size());
 
         flushSmallFiles(4);
         store.cancelCompactions();
-        store.mergeFlushedFiles(Long.MAX_VALUE);
+        store.compactions().mergeLevel0(Long.MAX_VALUE);
         assertEquals(5, names(true).size());
     }
 
@@ -168,7 +168,7 @@ class Level0FilesTest {
             out.seek(10_000);
             out.write(new byte[16]);
         }
-        store.mergeFlushedFiles(Long.MAX_VALUE);
+        store.compactions().mergeLevel0(Long.MAX_VALUE);
 
         assertEquals(
                 Set.of(file.fileName().substring(1)), store.corruption().files().keySet());
@@ -192,7 +192,7 @@ class Level0FilesTest {
         assertTrue(indexPartitions(newestFirst.get(0)) > 0);
         assertEquals(0, indexPartitions(newestFirst.get(1)));
         assertTrue(indexPartitions(files(Family.META, false).get(0)) > 0);
-        store.reclaimDeleted(0, () -> 0);
+        store.compactions().runBackground(0, () -> 0);
         assertEquals(0, store.stats().get("pending_conversion_files"));
     }
 

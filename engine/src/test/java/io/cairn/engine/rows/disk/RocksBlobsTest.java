@@ -92,7 +92,7 @@ class RocksBlobsTest extends RowStoreContract {
             byte[] key = bytes("k" + i);
             write(batch -> batch.delete(Family.SCORES, key));
         }
-        ((DiskStore) store).compact();
+        ((DiskStore) store).compactions().compactUrgently();
         assertTrue(
                 store.stats().get("sst_bytes") < LONG, "left: " + store.stats().get("sst_bytes"));
     }
@@ -140,7 +140,7 @@ class RocksBlobsTest extends RowStoreContract {
             }
             try (RowView view = loaded.checkpoint(directory.resolve("checkpoint"))) {
                 loaded.drop(List.of(new RowRange(Family.ROWS, bytes("k"), bytes("l"))));
-                loaded.reclaim(Family.ROWS, bytes("k"), bytes("l"), 3 * LONG);
+                loaded.compactions().purge(Family.ROWS, bytes("k"), bytes("l"), 3 * LONG);
                 assertNull(loaded.get(Family.ROWS, bytes("k1"), ReadMode.DISK));
                 assertArrayEquals(noise(1), view.get(Family.ROWS, bytes("k1"), ReadMode.DISK));
             }

@@ -158,8 +158,8 @@ class RocksRowStoreTest extends RowStoreContract {
         store.flush();
         long merged = store.stats().get("compaction_written_bytes");
         ((DiskStore) store).cancelCompactions();
-        ((DiskStore) store).compact();
-        ((DiskStore) store).reclaim(Family.ROWS, row(6), row(7), 1L << 30);
+        ((DiskStore) store).compactions().compactUrgently();
+        ((DiskStore) store).compactions().purge(Family.ROWS, row(6), row(7), 1L << 30);
         assertEquals(merged, store.stats().get("compaction_written_bytes"));
         write(batch -> batch.put(Family.ROWS, row(7, 3), bytes("last")));
         store = reopened(store);
@@ -174,7 +174,7 @@ class RocksRowStoreTest extends RowStoreContract {
         write(batch -> batch.put(Family.ROWS, row(7, 1), bytes("reclaimed")));
         write(batch -> batch.put(Family.ROWS, row(8, 1), bytes("in the same file")));
         ((DiskStore) store).cancelCompactions();
-        ((DiskStore) store).reclaim(Family.ROWS, row(7), row(8), 1L << 30);
+        ((DiskStore) store).compactions().purge(Family.ROWS, row(7), row(8), 1L << 30);
         store.close();
         store = open(directory.resolve("rows"));
         assertNull(store.get(Family.ROWS, row(7, 1), ReadMode.DISK));
@@ -401,9 +401,9 @@ class RocksRowStoreTest extends RowStoreContract {
         Path rows = directory.resolve("full");
         try (RocksRowStore opened = RocksRowStore.open(rows, RocksOptions.small())) {
             Set<String> before = optionFiles(rows);
-            opened.usableBytes(0, 0);
+            opened.compactions().adjustOptions(0, 0);
             assertEquals(before, optionFiles(rows));
-            opened.usableBytes(64 << 20, 0);
+            opened.compactions().adjustOptions(64 << 20, 0);
             assertNotEquals(before, optionFiles(rows));
         }
     }
@@ -462,10 +462,11 @@ class RocksRowStoreTest extends RowStoreContract {
                 opened.drop(List.of(new RowRange(Family.ROWS, row(version), row(version + 1))));
                 opened.flush();
                 if (version % together == together - 1) {
-                    opened.reclaim(Family.ROWS, row(version + 1L - together), row(version + 1), Long.MAX_VALUE);
+                    opened.compactions()
+                            .purge(Family.ROWS, row(version + 1L - together), row(version + 1), Long.MAX_VALUE);
                 }
             }
-            opened.compact();
+            opened.compactions().compactUrgently();
             assertEquals(0, count(opened, Family.ROWS));
         }
     }

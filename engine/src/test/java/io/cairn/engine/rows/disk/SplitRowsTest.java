@@ -336,7 +336,7 @@ final class SplitRowsTest {
             set(bytes("filler" + i), MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, value));
             bench.commit();
         }
-        store.compact();
+        store.compactions().compactUrgently();
         store.reviewCaches(0);
         set(bytes("later"), string(1000, 2, LATER));
         bench.commit();

@@ -180,7 +180,7 @@ class ValueFirstReadsTest {
 
     @Test
     void corruptValuesDoNotFailTheReadOfAKeyThatHasNone() throws IOException {
-        store.compact();
+        store.compactions().compactUrgently();
         readAllAndScan();
         for (LiveFileMetaData file : store.db().getLiveFilesMetaData()) {
             if (Arrays.equals(file.columnFamilyName(), bytes(Family.VALUES.columnFamily()))) {

@@ -101,7 +101,7 @@ class VersionFiltersTest {
             try (RocksRowStore store = open(file % 3 != 0)) {
                 change(store, random);
                 if (file == FILES / 2) {
-                    store.compact();
+                    store.compactions().compactUrgently();
                 }
                 try (RowView checkpoint = store.checkpoint(directory.resolve("checkpoint" + file))) {
                     for (int version = 1; version < VERSIONS; version += 1 + random.nextInt(3)) {

@@ -86,7 +86,7 @@ class CompactionPacerTest {
         assertTrue(before < 2 * MB, "limit " + before);
 
         database.db().continueBackgroundWork();
-        writer.compact(Family.ROWS);
+        new RocksCompactions(database).compact(Family.ROWS);
         assertEquals(0, pacer.update(0));
     }
 
@@ -104,16 +104,6 @@ class CompactionPacerTest {
         assertTrue(overwriting.measure() > 1, "twice the live data is debt " + overwriting.measure());
         assertEquals(0, inserting.measure(), 0.01);
         assertEquals(0, new CompactionDebt(database, MB).measure(), 0.01, "a restart must not throttle writers");
-    }
-
-    @Test
-    void theFileSizeFollowsTheSizeOfTheColumnFamily() throws RocksDBException {
-        for (long[] megabytes : new long[][] {{1, 64}, {100, 8}, {2500, 32}, {1_000_000, 64}}) {
-            writer.fitFileSize(Family.ROWS, megabytes[0] * MB);
-            assertEquals(
-                    megabytes[1] * MB,
-                    database.db().getOptions(database.handle(Family.ROWS)).targetFileSizeBase());
-        }
     }
 
     @Test
@@ -191,7 +181,7 @@ class CompactionPacerTest {
         database.db().continueBackgroundWork();
         while (limit.bytesPerSecond(0) == Long.MAX_VALUE) {
             ingest(8 * MB);
-            writer.compact(Family.ROWS);
+            new RocksCompactions(database).compact(Family.ROWS);
             limit.measure(
                     database.tuning().statistics().getTickerCount(TickerType.COMPACTION_CPU_TOTAL_TIME),
                     Objects.requireNonNull(database.tuning().compactionLimiter())
@@ -199,6 +189,15 @@ class CompactionPacerTest {
         }
         database.db().pauseBackgroundWork();
         return limit;
+    }
+
+    @Test
+    void inputsAreVerifiedAtTheRateOfCompactionUnlessThatOnlyLimitsCpuTime() {
+        CompactionPacer pacer = new CompactionPacer(database);
+        for (long megabytes : new long[] {1, 40}) {
+            Objects.requireNonNull(database.tuning().compactionLimiter()).setBytesPerSecond(megabytes * MB);
+            assertEquals(Math.max(24, megabytes) * MB, pacer.verifiedBytesPerSecond());
+        }
     }
 
     private long compactionRate() {

@@ -77,7 +77,7 @@ class DirectReadsTest {
                 store.write(batch);
                 store.flush();
             }
-            store.compact();
+            store.compactions().compactUrgently();
             assertTrue(
                     store.stats().get("compaction_read_bytes") > 0,
                     store.stats().toString());

@@ -32,7 +32,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.rocksdb.RocksDBException;
 
 /** Checks flushes that are divided among four threads. A directory in place of a file makes a step fail. */
 class DividedFlushTest {
@@ -241,53 +240,5 @@ class DividedFlushTest {
                     * filesPerFlush;
             assertTrue(bytes <= options.blockCacheBytes() / 2, bytes + " of " + options.blockCacheBytes());
         }
-    }
-
-    @Test
-    void theLimitsOfLevel0CountFlushes() throws RocksDBException, IOException {
-        store.close();
-        RocksDatabase database = RocksDatabase.open(rows, OPTIONS);
-        try (RocksWriter writer = new RocksWriter(database, rows)) {
-            SstIngester ingester = new SstIngester(database, writer, rows);
-            Level0Limits limits = new Level0Limits(database);
-            assertLimits(THREADS, database);
-            database.db().pauseBackgroundWork();
-            for (int i = 0; i < 22; i++) {
-                ingestOneRow(database, ingester);
-                limits.flushed(Family.META, 1);
-            }
-            limits.adjust();
-            assertLimits(2, database); // level 0 still has too many files for the lowest limits
-
-            database.db().continueBackgroundWork();
-            writer.compact(Family.META);
-            limits.adjust();
-            assertLimits(1, database);
-
-            for (int i = 0; i < 12; i++) {
-                limits.flushed(Family.META, OPTIONS.writeBufferBytes());
-            }
-            limits.adjust();
-            assertLimits(THREADS, database);
-        }
-    }
-
-    /** All these files overlap, so each but the first few goes to level 0. */
-    private static void ingestOneRow(RocksDatabase database, SstIngester ingester)
-            throws RocksDBException, IOException {
-        try (SstFile file = new SstFile(
-                database.tuning(), Family.META, RocksTuning.Placement.ABOVE_OTHER_FILES, ingester.nextFile())) {
-            file.put(key(0), STATE);
-            file.finish();
-            ingester.ingest(Family.META, file.path());
-        }
-    }
-
-    private static void assertLimits(int filesPerFlush, RocksDatabase database) throws RocksDBException {
-        var actual = database.db().getOptions(database.handle(Family.META));
-        assertEquals(12 * filesPerFlush, actual.level0FileNumCompactionTrigger());
-        assertEquals(64 * filesPerFlush, actual.level0SlowdownWritesTrigger());
-        assertEquals(96 * filesPerFlush, actual.level0StopWritesTrigger());
-        assertEquals(12 * filesPerFlush, database.targets(Family.META).level0Files());
     }
 }

@@ -64,7 +64,7 @@ class FileMergeCursorTest {
                 store.write(batch);
                 store.flush();
                 if (flush == 2) {
-                    store.compact();
+                    store.compactions().compactUrgently();
                 }
             }
         }

@@ -82,7 +82,7 @@ class FractionalOptionsTest {
                         "test",
                         db -> assertEquals(
                                 db.getOptions(database.handle(family)).maxCompactionBytes(),
-                                database.tuning().maxCompactionBytes(family)));
+                                database.options(family).compactionBytes()));
             }
         } finally {
             database.close();

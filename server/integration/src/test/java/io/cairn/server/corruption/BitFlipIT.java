@@ -132,7 +132,7 @@ final class BitFlipIT {
                     RespClient client = new RespClient(server.port())) {
                 model.writeAll(client);
                 if (engine.equals("rocksdb")) {
-                    server.context().keyspace().diskStore().compact();
+                    server.context().keyspace().diskStore().compactions().compactUrgently();
                 }
                 for (int round = 0; round < 2; round++) {
                     server.context().keyspace().flush();

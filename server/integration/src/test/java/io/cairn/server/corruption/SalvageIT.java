@@ -50,7 +50,7 @@ final class SalvageIT {
         try (RunningServer server = start("crashed");
                 RespClient client = new RespClient(server.port())) {
             client.succeed("MSET", "key:5", "outdated", "other", "v");
-            server.context().keyspace().diskStore().compact();
+            server.context().keyspace().diskStore().compactions().compactUrgently();
             List<String> command = new ArrayList<>(List.of("MSET"));
             for (int i = 0; i < 2000; i++) {
                 command.addAll(List.of("key:" + i, "v"));

@@ -104,7 +104,7 @@ final class MaxDiskSizeIT {
             writeAllTypes(first.client());
             long size = first.settledSize(primary);
             primary.context().keyspace().store().flush();
-            primary.context().keyspace().diskStore().compact();
+            primary.context().keyspace().diskStore().compactions().compactUrgently();
             first.recount();
             assertEquals(1, (double) first.settledSize(primary) / size, 0.001);
 

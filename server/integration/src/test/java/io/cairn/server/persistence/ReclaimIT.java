@@ -75,7 +75,7 @@ final class ReclaimIT {
             // The files are first sampled without the garbage. With no spare space, they stay as they were measured.
             for (int i = 0; i < 3; i++) {
                 clock.advance(5000);
-                nodes.forEach(node -> store(node).reclaimDeleted(clock.monotonicMillis(), () -> 0));
+                nodes.forEach(node -> store(node).compactions().runBackground(clock.monotonicMillis(), () -> 0));
             }
 
             String shrink = shrinkage.shrink().replace("KEPT", "" + count / 10).replace("REMOVED", "" + count / 10 * 9);

@@ -93,7 +93,7 @@ final class SpaceIT {
                 long before = store.fileBytes();
                 fill(client, kind);
                 store.flush();
-                store.compact();
+                store.compactions().compactUrgently();
                 sizes.put(kind, (double) (store.fileBytes() - before));
             }
             Files.write(server.directory().resolve("unrelated"), new byte[50_000_000]);
@@ -139,13 +139,13 @@ final class SpaceIT {
             DiskStore store = server.context().keyspace().diskStore();
             fill(client, new Kind("user:*:photo", "string", 3000, 3000, 1000, "SET user:#:photo $"));
             store.flush();
-            store.compact();
+            store.compactions().compactUrgently();
             double photoBytes = store.fileBytes();
             fill(
                     client,
                     new Kind("user:*:text", "string", 3000, 3000, 0, "SET user:#:text " + "lorem-#-ipsum,".repeat(60)));
             store.flush();
-            store.compact();
+            store.compactions().compactUrgently();
             assertTrue(store.fileBytes() < 1.5 * photoBytes, "the texts were not compressed");
 
             JsonObject photos =
@@ -174,7 +174,7 @@ final class SpaceIT {
             client.succeed("FLUSHALL");
             await("only the checkpoint has the files", () -> {
                 store.flush();
-                store.compact();
+                store.compactions().compactUrgently();
                 return other(space(server, "--json").json(), "checkpoints_bytes") > 1_000_000;
             });
         }
@@ -187,7 +187,7 @@ final class SpaceIT {
             fill(client, new Kind("page:*", "string", 300, 300, 0, "SET page:" + "x".repeat(20_000) + "# v EX 100000"));
             DiskStore store = server.context().keyspace().diskStore();
             store.flush();
-            store.compact();
+            store.compactions().compactUrgently();
             JsonObject report = space(server, "--json").exited(0).json();
             double bytes = (double) store.fileBytes();
             assertEquals(bytes, report.get("live_bytes").getAsDouble(), bytes / 5);

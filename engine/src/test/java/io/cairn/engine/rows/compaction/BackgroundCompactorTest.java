@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.compaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -9,6 +9,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ManualCompaction.Result;
 import io.cairn.engine.rows.RowBatch;
+import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.testing.peer.Await;
 import java.io.IOException;
@@ -108,7 +109,8 @@ final class BackgroundCompactorTest {
     private void idle(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            store.reclaimDeleted(nowMillis, () -> spareBytes - usedBytes.getAsLong());
+            store.compactions().adjustOptions(Long.MAX_VALUE, 0);
+            store.compactions().runBackground(nowMillis, () -> spareBytes - usedBytes.getAsLong());
         }
     }
 
@@ -124,7 +126,7 @@ final class BackgroundCompactorTest {
     }
 
     private ManualCompaction.Status status() {
-        return store.manualCompaction().status();
+        return store.compactions().manual().status();
     }
 
     // ---- garbage
@@ -256,7 +258,7 @@ final class BackgroundCompactorTest {
         Runnable second = isBusy ? () -> busy(1) : () -> idle(1);
         IntStream.range(0, 5).forEach(any -> second.run());
         if (isManual) {
-            store.manualCompaction().start();
+            store.compactions().manual().start();
         }
         second.run();
         assertEquals(isBusy ? 12e6 : 3e6, (double) store.fileBytes(), 0.5e6);
@@ -347,7 +349,7 @@ final class BackgroundCompactorTest {
                 0,
                 "disable_auto_compactions=true;max_bytes_for_level_base=4000000;max_compaction_bytes=3000000");
         writeFiles(20, 0);
-        store.compact();
+        store.compactions().compactUrgently();
         flush(IntStream.range(0, FILE_ROWS).map(i -> 20 * i), DELETED);
         spareBytes = 15 * MB;
         assertEquals(Result.OK, compactManually());
@@ -355,7 +357,7 @@ final class BackgroundCompactorTest {
     }
 
     private Result compactManually() {
-        assertTrue(store.manualCompaction().start());
+        assertTrue(store.compactions().manual().start());
         idle(2); // a store counts as busy after its start, so 16 MB take a second
         assertFalse(status().isInProgress());
         return status().result();
@@ -379,6 +381,24 @@ final class BackgroundCompactorTest {
         String name = corruptTheLargeFile();
         assertEquals(Result.ERR, compactManually());
         assertEquals(Set.of(name), store.corruption().files().keySet());
+        flush(IntStream.of(1000), 10);
+        assertNull(store.failure());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCompactionThatFreesSpaceReportsACorruptFileAndStopsNoWrites(boolean isUrgent) throws IOException {
+        open();
+        flush(IntStream.range(0, 300), ROW_BYTES);
+        flush(IntStream.of(5), DELETED);
+        String name = corruptTheLargeFile();
+        if (isUrgent) {
+            store.compactions().compactUrgently();
+        } else {
+            store.compactions().purge(Family.ROWS, new byte[] {0, 0, 0, 5}, new byte[] {0, 0, 0, 6}, Long.MAX_VALUE);
+        }
+        assertEquals(Set.of(name), store.corruption().files().keySet());
+        assertEquals(0, stat("background_errors"));
         flush(IntStream.of(1000), 10);
         assertNull(store.failure());
     }
@@ -425,6 +445,8 @@ final class BackgroundCompactorTest {
         assertEquals(Result.ERR, compactManually());
         flush(IntStream.of(0), DELETED);
         assertEquals(Result.ERR, compactManually());
+        flush(IntStream.of(1), DELETED);
+        store.compactions().compactUrgently();
         flush(IntStream.of(1000), 10);
         assertNull(store.failure());
     }
@@ -447,7 +469,7 @@ final class BackgroundCompactorTest {
         store.close();
         open("rows", MB, 256 << 10, "disable_auto_compactions=true");
         List<String> files = store.files();
-        store.manualCompaction().start();
+        store.compactions().manual().start();
         FutureTask<?> round = new FutureTask<>(() -> idle(1), null);
         new Thread(round).start();
         Await.await(
@@ -476,7 +498,7 @@ final class BackgroundCompactorTest {
     @Test
     void cancellingStopsTheRangeInProgress() throws Exception {
         FutureTask<?> round = startSlowCompaction();
-        assertTrue(store.manualCompaction().cancel());
+        assertTrue(store.compactions().manual().cancel());
         round.get();
         assertEquals(Result.CANCELLED, status().result());
         assertTrue(store.fileBytes() > 20e6);

@@ -1,12 +1,12 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ManualCompaction.Result;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
-import io.cairn.engine.rows.disk.CompactionPlan.Activity;
-import io.cairn.engine.rows.disk.CompactionPlan.Part;
+import io.cairn.engine.rows.compaction.CompactionPlan.Activity;
+import io.cairn.engine.rows.compaction.CompactionPlan.Part;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
@@ -26,6 +26,7 @@ import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import io.cairn.engine.rows.rocks.RocksCompactions;
 
 /**
  * Runs the compactions that writes do not cause: at full speed while there are few writes, and otherwise at a low rate.
@@ -73,7 +74,8 @@ final class BackgroundCompactor {
     private static final long RUN_BYTES = 512 << 20;
 
     private final RocksDatabase database;
-    private final RocksWriter writer;
+    private final RocksCompactions rocks;
+    private final CompactionSeries.Factory series;
     private final CompactionPacer pacer;
     private final WriteBuffer buffer;
     private final List<FamilyState> families =
@@ -98,7 +100,8 @@ final class BackgroundCompactor {
 
     BackgroundCompactor(
             RocksDatabase database,
-            RocksWriter writer,
+            RocksCompactions rocks,
+            CompactionSeries.Factory series,
             CompactionPacer pacer,
             WriteBuffer buffer,
             Path directory,
@@ -106,11 +109,12 @@ final class BackgroundCompactor {
         this.partBytes = PART_MEMTABLES * options.writeBufferBytes();
         this.recompresses = options.compression() == RocksOptions.Compression.AUTO;
         this.database = database;
-        this.writer = writer;
+        this.rocks = rocks;
+        this.series = series;
         this.pacer = pacer;
         this.buffer = buffer;
         this.estimates = new GarbageEstimates(new GarbageSampler(database, buffer, directory), families);
-        this.manual = new ManualCompaction(writer::checkCancellations);
+        this.manual = new ManualCompaction(rocks::checkCancellations);
     }
 
     ManualCompaction manual() {
@@ -142,7 +146,7 @@ final class BackgroundCompactor {
     /** Compacts until the rate is used up. */
     private void work(long nowMillis, LongSupplier spareBytes) {
         long bytes = 0;
-        while (bytes < RUN_BYTES && !writer.isClosing() && (isIdle() || nowMillis >= nextWorkMillis)) {
+        while (bytes < RUN_BYTES && !rocks.isCancelled() && (isIdle() || nowMillis >= nextWorkMillis)) {
             if (pass != null) {
                 bytes += advance(pass, nowMillis, spareBytes);
             } else if (!candidates.isEmpty()) {
@@ -178,7 +182,6 @@ final class BackgroundCompactor {
             state.changedMillis = changes == state.changes ? state.changedMillis : nowMillis;
             state.changes = changes;
             list(state, nowMillis);
-            writer.fitFileSize(state.family, state.files.sum(Sst::bytes));
             state.schedule.listed(nowMillis, database.isCompactionDue(state.family));
         }
         nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * sum(file -> 1);
@@ -233,7 +236,7 @@ final class BackgroundCompactor {
                 families.stream().flatMap(state -> ranges(state).all().stream()).toList();
         // An operator must be able to compact when space is already short.
         long margin = Math.min(marginBytes(database.fileBytes()), spareBytes.getAsLong() / 2);
-        pass = new CompactionPass(writer, parts, margin, () -> !manual.isInProgress(number));
+        pass = new CompactionPass(series.begin(margin, true, () -> !manual.isInProgress(number)), rocks::readBytes, parts);
     }
 
     /** Begins a pass over a column family if it needs one. */
@@ -253,15 +256,14 @@ final class BackgroundCompactor {
         if (parts.isEmpty() || state.schedule.defers(nowMillis, bytes) || spareBytes.getAsLong() < margin) {
             return;
         }
+        CompactionSeries compactions = series.begin(margin, true, () -> isComplete && !isIdle());
         if (parts.stream()
                 .filter(part -> part.bytes() <= spareBytes.getAsLong()) // listing the inputs costs more
-                .anyMatch(part -> CompactionPass.fits(
-                        state.files.inputs(part.from(), part.to(), writer.maxCompactionBytes(part.family())),
-                        spareBytes.getAsLong()))) {
+                .anyMatch(part -> compactions.fits(part.family(), part.from(), part.to(), spareBytes.getAsLong()))) {
             buffer.flush();
             state.schedule.begun(nowMillis);
             passSchedule = state.schedule;
-            pass = new CompactionPass(writer, parts, margin, () -> isComplete && !isIdle());
+            pass = new CompactionPass(compactions, rocks::readBytes, parts);
         }
     }
 
@@ -285,7 +287,7 @@ final class BackgroundCompactor {
         Part part = current.next();
         if (part != null) {
             FamilyState state = families.get(part.family().ordinal());
-            bytes = current.compactNext(() -> state.files.updated(database, state.family), spareBytes, isIdle());
+            bytes = current.compactNext(state.files.updated(database, state.family), spareBytes, isIdle());
             list(state, nowMillis);
             if (part.from() == null && part.to() == null && current.result() == Result.OK) {
                 state.compactedVersion = state.files.version();
@@ -300,7 +302,7 @@ final class BackgroundCompactor {
             current.collectBlobs(database.blobFiles(), ranges(elements).all());
         }
         if (current.next() == null) {
-            manual.end(request, writer.isClosing() ? Result.CANCELLED : current.result());
+            manual.end(request, rocks.isCancelled() ? Result.CANCELLED : current.result());
             if (passSchedule != null) {
                 passSchedule.ended(nowMillis, current.result(), current.overheadBytes());
             }
@@ -336,15 +338,16 @@ final class BackgroundCompactor {
     /** Returns the bytes that were rewritten. */
     private long rewrite(Rewrite next, LongSupplier spareBytes) {
         // A checkpoint may keep the replaced files, so rewrites must not use up the space that writes need.
-        if (spareBytes.getAsLong() < 2 * next.bytes() + Math.min(sum(Sst::bytes), 4 * partBytes)) {
-            return 0;
-        }
+        long margin = 2 * next.bytes() + Math.min(sum(Sst::bytes), 4 * partBytes);
+        List<String> names = next.files().stream().map(Sst::name).toList();
+        boolean usesZstd = next.reason() == Rewrite.Reason.RECOMPRESSION;
         isRewriting = true;
         try {
-            writer.rewrite(next.family(), next.files(), next.reason() == Rewrite.Reason.RECOMPRESSION);
+            boolean isRewritten = series.begin(margin, false, () -> false)
+                    .rewrite(next.family(), names, next.files().get(0).level(), usesZstd, spareBytes.getAsLong());
+            return isRewritten ? next.bytes() : 0;
         } finally {
             isRewriting = false;
         }
-        return next.bytes();
     }
 }

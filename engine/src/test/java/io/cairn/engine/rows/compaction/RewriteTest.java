@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.compaction;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
@@ -11,6 +11,7 @@ import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.bulk.BulkLoad;
+import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -120,7 +121,7 @@ class RewriteTest {
     private void idle(int seconds) {
         for (int i = 0; i < seconds; i++) {
             nowMillis += 1000;
-            store.reclaimDeleted(nowMillis, spareBytes);
+            store.compactions().runBackground(nowMillis, spareBytes);
         }
     }
 
@@ -133,7 +134,7 @@ class RewriteTest {
             }
             store.write(batch);
             nowMillis += periodMillis;
-            store.reclaimDeleted(nowMillis, spareBytes);
+            store.compactions().runBackground(nowMillis, spareBytes);
         }
     }
 
@@ -192,7 +193,7 @@ class RewriteTest {
             put(store, IntStream.iterate(part, i -> i < 4000, i -> i + 2), RewriteTest::noise);
             store.flush();
         }
-        store.compact();
+        store.compactions().compactUrgently();
         List<String> files = store.files();
         idle(1000);
         assertEquals(files, store.files());
@@ -204,7 +205,7 @@ class RewriteTest {
     void compactsSmallFilesThatDoNotOverlap() {
         for (int i = 0; i < 12; i++) {
             put(store, IntStream.of(i), RewriteTest::noise);
-            store.compact();
+            store.compactions().compactUrgently();
         }
         assertTrue(store.files().size() >= 12);
         busy(12, 1000);

@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.compaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,13 +1,15 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.compaction;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.budget.MemoryBudget;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.BackgroundErrors;
+import io.cairn.engine.rows.rocks.RawDatabase;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
@@ -22,7 +24,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.MutableColumnFamilyOptions.MutableColumnFamilyOptionsBuilder;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.TickerType;
 
 /** Tests a store of 160 memtables of 64 KiB, which has the proportions of 2 GB of values in 768 MB of memory. */
 class LevelSizerTest {
@@ -41,27 +42,24 @@ class LevelSizerTest {
     private final Random random = new Random(1);
     private RocksOptions base = RocksOptions.small();
     private RocksDatabase database;
-    private RocksWriter writer;
-    private SstIngester ingester;
+    private RawDatabase raw;
+    private OptionTuner tuner;
     private LevelSizer sizer;
     private long nowNanos;
 
     private void open(String familyOptions) {
-        RocksOptions options = base.withWriteBufferBytes(FLUSH_BYTES)
-                .withFamilyOption("target_file_size_base=" + 4 * FLUSH_BYTES + ";" + familyOptions);
-        RocksTuning tuning =
-                new RocksTuning(BackgroundErrors.startOptions(directory, options), RocksTuning.Purpose.LIVE);
-        // The default has a minimum of 64 MiB, and the option string would count as the choice of an operator.
-        tuning.familyOptions(Family.VALUES).setMaxBytesForLevelBase(CONFIGURED_BYTES);
-        database = RocksDatabase.open(directory, tuning, false);
-        writer = new RocksWriter(database, directory);
-        ingester = new SstIngester(database, writer, directory);
+        RocksOptions options = RawDatabase.withFamilyOptions(
+                base.withWriteBufferBytes(FLUSH_BYTES),
+                "target_file_size_base=" + 4 * FLUSH_BYTES + ";" + familyOptions);
+        raw = new RawDatabase(directory, options, CONFIGURED_BYTES);
+        database = raw.database;
         sizer = new LevelSizer(database, () -> nowNanos);
+        tuner = new OptionTuner(database, () -> PLENTY, sizer, new Level0Limits(database));
     }
 
     @AfterEach
     void close() {
-        writer.close();
+        raw.close();
     }
 
     private void load() throws RocksDBException, IOException {
@@ -71,16 +69,7 @@ class LevelSizerTest {
     }
 
     private void ingest(IntStream keys) throws RocksDBException, IOException {
-        byte[] value = new byte[VALUE_BYTES];
-        try (SstFile file = new SstFile(
-                database.tuning(), Family.VALUES, RocksTuning.Placement.ABOVE_OTHER_FILES, ingester.nextFile())) {
-            for (int key : keys.sorted().toArray()) {
-                random.nextBytes(value);
-                file.put(ByteBuffer.allocate(Integer.BYTES).putInt(key).array(), value);
-            }
-            file.finish();
-            ingester.ingest(Family.VALUES, file.path());
-        }
+        raw.ingest(Family.VALUES, keys, VALUE_BYTES);
     }
 
     private void flushOverwrites() throws RocksDBException, IOException {
@@ -90,14 +79,14 @@ class LevelSizerTest {
 
     /** Writes as slowly as compaction needs, so that the counts do not depend on the speed of the machine. */
     private void awaitCompactions() {
-        while (database.property(Family.VALUES, "rocksdb.compaction-pending") > 0
-                || database.property(Family.VALUES, "rocksdb.num-running-compactions") > 0) {
+        while (raw.property(Family.VALUES, "rocksdb.compaction-pending") > 0
+                || raw.property(Family.VALUES, "rocksdb.num-running-compactions") > 0) {
             LockSupport.parkNanos(1_000_000);
         }
     }
 
     private long compactedBytes() {
-        return database.tuning().statistics().getTickerCount(TickerType.COMPACT_WRITE_BYTES);
+        return raw.compactionWrittenBytes();
     }
 
     private MutableColumnFamilyOptionsBuilder actual() throws RocksDBException {
@@ -106,7 +95,7 @@ class LevelSizerTest {
 
     private long baseBytesAfter(int flushes, int flushBytes, long spareBytes) throws RocksDBException {
         IntStream.range(0, flushes).forEach(i -> sizer.flushed(flushBytes));
-        sizer.adjust(spareBytes);
+        tuner.adjust(PLENTY, spareBytes);
         return actual().maxBytesForLevelBase();
     }
 
@@ -122,7 +111,7 @@ class LevelSizerTest {
         for (int flush = -DATA_FLUSHES / 2; flush < DATA_FLUSHES; flush++) {
             warmedUp = flush == 0 ? compactedBytes() : warmedUp;
             flushOverwrites();
-            sizer.adjust(hasSpace ? PLENTY : 0);
+            tuner.adjust(PLENTY, hasSpace ? PLENTY : 0);
             maxBytes = Math.max(maxBytes, database.fileBytes());
             awaitCompactions();
         }
@@ -156,13 +145,13 @@ class LevelSizerTest {
             flushOverwrites();
         }
         nowNanos += TimeUnit.MINUTES.toNanos(4);
-        IntStream.range(0, 32).forEach(second -> sizer.adjust(PLENTY));
+        IntStream.range(0, 32).forEach(second -> tuner.adjust(PLENTY, PLENTY));
         assertEquals(RAISED_BYTES, actual().maxBytesForLevelBase());
 
         database.db().continueBackgroundWork();
         for (int second = 0; second < 32; second++) {
             awaitCompactions();
-            sizer.adjust(PLENTY);
+            tuner.adjust(PLENTY, PLENTY);
         }
         assertEquals(configured, actual().build().toString());
     }
@@ -174,13 +163,12 @@ class LevelSizerTest {
         long pendingLimit = actual().softPendingCompactionBytesLimit();
         baseBytesAfter(32, FLUSH_BYTES, PLENTY);
         database.db().pauseBackgroundWork();
-        CompactionDebt debt = new CompactionDebt(database, FLUSH_BYTES);
         while (database.level0Files(Family.VALUES) < 70) {
             flushOverwrites();
             int files = database.level0Files(Family.VALUES);
-            assertEquals(Math.max(0, files - 32) / 52.0, debt.measure(), 0.01, files + " files");
+            assertEquals(Math.max(0, files - 32) / 52.0, raw.debt(FLUSH_BYTES), 0.01, files + " files");
         }
-        assertEquals(0, database.property(Family.VALUES, "rocksdb.actual-delayed-write-rate"));
+        assertEquals(0, raw.property(Family.VALUES, "rocksdb.actual-delayed-write-rate"));
         assertTrue(actual().softPendingCompactionBytesLimit() > 5 * pendingLimit);
     }
 
@@ -202,7 +190,7 @@ class LevelSizerTest {
         }
         close();
         open("");
-        sizer.adjust(PLENTY);
+        tuner.adjust(PLENTY, PLENTY);
         awaitCompactions();
         assertEquals(20, database.level0Files(Family.VALUES));
     }
@@ -217,19 +205,18 @@ class LevelSizerTest {
         while (database.level0Files(Family.VALUES) < 38) {
             flushOverwrites();
         }
-        CompactionDebt debt = new CompactionDebt(database, FLUSH_BYTES);
-        assertEquals(0, debt.measure(), "recovery must not wait for compactions that are held");
+        assertEquals(0, raw.debt(FLUSH_BYTES), "recovery must not wait for compactions that are held");
 
         errors.inService();
         errors.check();
-        assertEquals(0.5, debt.measure(), 0.01);
+        assertEquals(0.5, raw.debt(FLUSH_BYTES), 0.01);
         assertTrue(database.isCompactionDue(Family.VALUES));
         assertEquals(RAISED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));
     }
 
     @Test
     void aStoreWithFewOpenFilesKeepsLevel0Small() throws RocksDBException, IOException {
-        base = RocksOptions.defaults(MemoryBudget.of(0), 2, 64);
+        base = RawDatabase.forOpenFiles(64);
         open("");
         load();
         assertEquals(CONFIGURED_BYTES, baseBytesAfter(32, FLUSH_BYTES, PLENTY));

@@ -1,6 +1,9 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.LevelTargets;
+import io.cairn.engine.rows.rocks.Levels;
+import io.cairn.engine.rows.rocks.RocksDatabase;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
@@ -52,20 +55,18 @@ final class LevelSizer {
         }
     }
 
-    /** Adjusts the targets to the recent flushes, the data and the given disk space. Call it about once per second. */
-    synchronized void adjust(long spareBytes) {
-        if (!database.tuning().sizesLevels()) {
-            return;
+    /** Returns the targets that suit the recent flushes, the data and the disk space. Call it about once per second. */
+    LevelTargets fit(Family family, LevelTargets current, long spareBytes) {
+        if (family != FAMILY || !database.tuning().sizesLevels()) {
+            return current;
         }
-        LevelTargets current = database.targets(FAMILY);
         // Lower targets would throttle writers that already wait for compaction, and so lower the targets further.
         long flushedBytes = recentBytes(!database.isCompactionDue(FAMILY));
         long dataBytes = Levels.of(database, FAMILY).largestBytes();
         LevelTargets wanted = LevelTargets.fitting(current.configured(), flushedBytes, dataBytes, spareBytes);
-        if (Math.abs(wanted.baseBytes() - current.baseBytes()) > current.baseBytes() / IGNORED_PART
-                || (current.isRaised() && !wanted.isRaised())) {
-            database.setTargets(FAMILY, wanted.withFilesPerFlush(current.filesPerFlush()));
-        }
+        boolean differs = Math.abs(wanted.baseBytes() - current.baseBytes()) > current.baseBytes() / IGNORED_PART
+                || (current.isRaised() && !wanted.isRaised());
+        return differs ? wanted.withFilesPerFlush(current.filesPerFlush()) : current;
     }
 
     /** Forgets at most one flush, so that the targets fall no faster than compaction follows. */

@@ -1,6 +1,8 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.LevelTargets;
+import io.cairn.engine.rows.rocks.RocksDatabase;
 import java.util.Arrays;
 
 /**
@@ -36,20 +38,15 @@ final class Level0Limits {
         }
     }
 
-    /** Adjusts the limits. The thread that calls {@link LevelSizer#adjust} calls this too. */
-    void adjust() {
-        for (Family family : Family.values()) {
-            LevelTargets current = database.targets(family);
-            int wanted = averageFiles(family);
-            if (wanted < current.filesPerFlush()) {
-                // Limits below the files that level 0 has now would stall writers until its next compaction has ended.
-                int needed = (int) Math.ceil((double) database.level0Files(family) / current.level0Flushes());
-                wanted = Math.max(wanted, Math.min(needed, current.filesPerFlush()));
-            }
-            if (wanted != current.filesPerFlush()) {
-                database.setTargets(family, current.withFilesPerFlush(wanted));
-            }
+    /** Returns the given targets with limits that suit the recent flushes. */
+    LevelTargets fit(Family family, LevelTargets current) {
+        int wanted = averageFiles(family);
+        if (wanted < current.filesPerFlush()) {
+            // Limits below the files that level 0 has now would stall writers until its next compaction has ended.
+            int needed = (int) Math.ceil((double) database.level0Files(family) / current.level0Flushes());
+            wanted = Math.max(wanted, Math.min(needed, current.filesPerFlush()));
         }
+        return current.withFilesPerFlush(wanted);
     }
 
     private int averageFiles(Family family) {

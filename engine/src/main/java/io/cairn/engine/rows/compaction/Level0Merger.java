@@ -1,9 +1,11 @@
-package io.cairn.engine.rows.rocks;
+package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.platform.Switch;
 import java.util.ArrayList;
 import java.util.List;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.LiveFile;
 
 /**
  * Merges the small files in level 0 of META, EXPIRES and SYSTEM among themselves.
@@ -15,7 +17,7 @@ import java.util.List;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Level0Merger {
+final class Level0Merger {
     private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES, Family.SYSTEM);
     private static final int MIN_FLUSHES = 3;
 
@@ -26,27 +28,27 @@ public final class Level0Merger {
     private static final long MAX_BYTES = 32 << 20;
 
     private final RocksDatabase database;
-    private final RocksWriter writer;
+    private final CompactionSeries.Factory series;
 
-    public Level0Merger(RocksDatabase database, RocksWriter writer) {
+    Level0Merger(RocksDatabase database, CompactionSeries.Factory series) {
         this.database = database;
-        this.writer = writer;
+        this.series = series;
     }
 
     /** Runs the merges that are due and fit into the given disk space, on the calling thread. */
-    public void runOnce(long spareBytes) {
+    void runOnce(long spareBytes) {
         long maxBytes = Math.min(Math.min(MAX_BYTES, database.tuning().options().writeBufferBytes()), spareBytes / 2);
         for (Family family : FAMILIES) {
-            database.work("merge small files", db -> merge(family, maxBytes));
+            database.whileOpen(() -> merge(family, maxBytes, spareBytes));
         }
     }
 
-    private void merge(Family family, long maxBytes) {
+    private void merge(Family family, long maxBytes, long spareBytes) {
         int minFiles = MIN_FLUSHES * database.targets(family).filesPerFlush(); // those of one flush do not overlap
         if (database.compactsAutomatically(family) && database.level0Files(family) >= minFiles) {
             List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
             if (names.size() >= minFiles) {
-                writer.rewrite(family, names, 0, false);
+                series.begin(0, false, () -> false).rewrite(family, names, 0, false, spareBytes);
             }
         }
     }
