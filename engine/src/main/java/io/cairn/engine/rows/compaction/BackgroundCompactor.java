@@ -42,13 +42,18 @@ import io.cairn.engine.rows.rocks.RocksCompactions;
  *   <li>Each {@link Rewrite}.
  * </ol>
  *
+ * <p>Its {@link State} changes as follows. Rewrites run only while it is waiting.
+ *
+ * <pre>
+ *   Waiting     -> Automatic   a column family needs a pass, and its PassSchedule allows one
+ *   any state   -> Manual      an operator has made a new request; a pass in progress is abandoned
+ *   Automatic   -> Waiting     the pass is complete or has failed, or it needs an idle store and the writes have returned
+ *   Manual      -> Waiting     the pass is complete, has failed or is cancelled
+ * </pre>
+ *
  * <p><i>Confined to the {@code idle-compaction} thread</i>, except for {@link #stats} and {@link #manual}.
  */
 final class BackgroundCompactor {
-    /** The store is idle if at most {@link #IDLE_BYTES} were written since the check that was this long ago. */
-    private static final long CHECK_MILLIS = 5000;
-
-    private static final long IDLE_BYTES = 256 << 10;
     private static final long UPPER_BYTES_MIN = 2 << 20;
     private static final double UPPER_SHARE = 0.2;
 
@@ -61,42 +66,34 @@ final class BackgroundCompactor {
     /** The size of one key range, in memtables. */
     private static final int PART_MEMTABLES = 4;
 
-    /** The files are listed less often the more there are. */
-    private static final long LISTING_MILLIS_PER_FILE = 10;
-
     /** The average rate at which files are compacted while the store is not idle. */
     private static final long BUSY_BYTES_PER_MILLI = 16 << 10;
 
-    /** Under writes, a file is recompressed only after it has lasted this long, and is likely to last longer. */
-    private static final long SETTLED_MILLIS = 10 * 60_000;
-
-    /** One run compacts about this much at most, because its thread has other duties. */
+    /** One run compacts about this much at most, so that the listing and the estimates stay current. */
     private static final long RUN_BYTES = 512 << 20;
+
+    /** Which pass is in progress. */
+    private sealed interface State {}
+
+    private record Waiting() implements State {}
+
+    private record Automatic(CompactionPass pass, PassSchedule schedule) implements State {}
+
+    private record Manual(CompactionPass pass, long request) implements State {}
 
     private final RocksDatabase database;
     private final RocksCompactions rocks;
     private final CompactionSeries.Factory series;
     private final CompactionPacer pacer;
     private final WriteBuffer buffer;
-    private final List<FamilyState> families =
-            Stream.of(Family.values()).map(FamilyState::new).toList();
-    private final GarbageEstimates estimates;
-    private final ManualCompaction manual;
-    private @Nullable CompactionPass pass;
-    private @Nullable PassSchedule passSchedule; // null if the pass is manual
-    private long request; // the last manual compaction that has got a pass
-    private volatile long blobGarbageBytes;
     private final long partBytes;
-    private final boolean recompresses;
-    private volatile boolean isRewriting;
-    private long checkedMillis;
-    private volatile long checkedBytes = -1;
-    private volatile boolean wasIdle; // between the last two checks
-    private long nextListingMillis = Long.MIN_VALUE;
-    private long nextWorkMillis = Long.MIN_VALUE;
+    private final IdleDetector writes;
+    private final FileInventory inventory;
+    private final RewriteQueue rewrites;
+    private final ManualCompaction manual;
     private final Queue<FamilyState> candidates = new ArrayDeque<>(); // for the next pass, in turn
-    private final Queue<Rewrite> rewrites = new ArrayDeque<>();
-    private Map<String, Long> plannedSinceMillis = Map.of(); // by the name of the first file of a rewrite
+    private State state = new Waiting();
+    private long nextWorkMillis = Long.MIN_VALUE;
 
     BackgroundCompactor(
             RocksDatabase database,
@@ -106,14 +103,15 @@ final class BackgroundCompactor {
             WriteBuffer buffer,
             Path directory,
             RocksOptions options) {
-        this.partBytes = PART_MEMTABLES * options.writeBufferBytes();
-        this.recompresses = options.compression() == RocksOptions.Compression.AUTO;
         this.database = database;
         this.rocks = rocks;
         this.series = series;
         this.pacer = pacer;
         this.buffer = buffer;
-        this.estimates = new GarbageEstimates(new GarbageSampler(database, buffer, directory), families);
+        this.partBytes = PART_MEMTABLES * options.writeBufferBytes();
+        this.writes = new IdleDetector(buffer::addedBytes);
+        this.inventory = new FileInventory(database, buffer, directory);
+        this.rewrites = new RewriteQueue(inventory, series, options.compression() == RocksOptions.Compression.AUTO);
         this.manual = new ManualCompaction(rocks::checkCancellations);
     }
 
@@ -121,38 +119,60 @@ final class BackgroundCompactor {
         return manual;
     }
 
+    /** Adds statistics under their INFO names. */
+    void stats(Map<String, Long> stats) {
+        stats.merge("running_compactions", rewrites.isRewriting() ? 1L : 0L, Long::sum); // RocksDB omits rewrites
+        inventory.stats(stats);
+    }
+
     /** Does the work that is due at this monotonic time. */
     void runOnce(long nowMillis, LongSupplier spareBytes) {
         ManualCompaction.Status requested = manual.status();
         try {
-            if (checkedBytes < 0 || nowMillis - checkedMillis >= CHECK_MILLIS) {
-                check(nowMillis);
-            }
-            if (requested.isInProgress() && requested.request() != request) {
-                beginManual(requested.request(), nowMillis, spareBytes);
+            findWork(nowMillis);
+            if (requested.isInProgress()
+                    && !(state instanceof Manual current && current.request == requested.request())) {
+                state = beginManual(requested.request(), nowMillis, spareBytes);
             }
             // Samples must not evict a cached block, which may be the last intact copy of a corrupt one.
             if (database.corruption().files().isEmpty()) {
-                estimates.renew(nowMillis, isIdle());
+                inventory.estimates.renew(nowMillis, writes.isIdle());
             }
             work(nowMillis, spareBytes);
         } catch (RuntimeException | Error e) {
-            pass = null;
+            state = new Waiting();
             manual.end(requested.request(), e instanceof StoreFullException ? Result.NO_SPACE : Result.ERR);
             throw e;
+        }
+    }
+
+    private void findWork(long nowMillis) {
+        boolean isFirst = !writes.hasChecked();
+        if (!writes.check(nowMillis)) {
+            return;
+        }
+        if (candidates.isEmpty()) {
+            candidates.addAll(inventory.families);
+        }
+        if (inventory.listIfDue(nowMillis) && !isFirst) { // the first seconds after a start belong to clients
+            rewrites.plan(nowMillis, writes.isIdle());
         }
     }
 
     /** Compacts until the rate is used up. */
     private void work(long nowMillis, LongSupplier spareBytes) {
         long bytes = 0;
-        while (bytes < RUN_BYTES && !rocks.isCancelled() && (isIdle() || nowMillis >= nextWorkMillis)) {
-            if (pass != null) {
-                bytes += advance(pass, nowMillis, spareBytes);
+        while (bytes < RUN_BYTES && !rocks.isCancelled() && (writes.isIdle() || nowMillis >= nextWorkMillis)) {
+            if (state instanceof Manual current) {
+                bytes += compactNext(current.pass, nowMillis, spareBytes);
+                state = proceed(current, nowMillis);
+            } else if (state instanceof Automatic current) {
+                bytes += compactNext(current.pass, nowMillis, spareBytes);
+                state = proceed(current, nowMillis);
             } else if (!candidates.isEmpty()) {
-                begin(candidates.remove(), nowMillis, spareBytes);
+                state = beginAutomatic(candidates.remove(), nowMillis, spareBytes);
             } else if (!rewrites.isEmpty()) {
-                bytes += rewrite(rewrites.remove(), spareBytes);
+                bytes += rewrites.runNext(spareBytes.getAsLong(), Math.min(inventory.sum(Sst::bytes), 4 * partBytes));
             } else {
                 return;
             }
@@ -161,62 +181,96 @@ final class BackgroundCompactor {
         }
     }
 
-    private boolean isIdle() {
-        return wasIdle && buffer.addedBytes() - checkedBytes <= IDLE_BYTES;
+    // ---- transitions
+
+    private State beginManual(long request, long nowMillis, LongSupplier spareBytes) {
+        buffer.flush();
+        inventory.families.forEach(family -> inventory.list(family, nowMillis));
+        List<Part> parts = inventory.families.stream()
+                .flatMap(family -> ranges(family).all().stream())
+                .toList();
+        // An operator must be able to compact when space is already short.
+        long margin = Math.min(marginBytes(database.fileBytes()), spareBytes.getAsLong() / 2);
+        CompactionSeries compactions = series.begin(margin, true, () -> !manual.isInProgress(request));
+        return new Manual(new CompactionPass(compactions, rocks::readBytes, parts), request);
     }
 
-    private void check(long nowMillis) {
-        boolean isFirst = checkedBytes < 0;
-        long added = buffer.addedBytes();
-        wasIdle = !isFirst && added - checkedBytes <= IDLE_BYTES;
-        checkedMillis = nowMillis;
-        checkedBytes = added;
-        if (candidates.isEmpty()) {
-            candidates.addAll(families);
+    /** Begins a pass over a column family if it needs one. */
+    private State beginAutomatic(FamilyState family, long nowMillis, LongSupplier spareBytes) {
+        boolean isIdle = writes.isIdle();
+        if (isCorrupt(family) || !family.schedule.allows(nowMillis, isIdle, pacer.throttlesWriters())) {
+            return state;
         }
-        if (nowMillis < nextListingMillis) {
-            return;
+        boolean isUnchanged = nowMillis - family.changedMillis >= UNCHANGED_MILLIS
+                && buffer.changes(family.family) == family.changes;
+        Activity activity = isUnchanged ? Activity.UNCHANGED : isIdle ? Activity.IDLE : Activity.BUSY;
+        List<Part> worthwhile = ranges(family).worthwhile(inventory.estimates.of(family), activity);
+        boolean isComplete = isIdle && isTopHeavy(family);
+        List<Part> parts = isComplete ? ranges(family).all() : worthwhile;
+        long margin = marginBytes(family.files.sum(Sst::bytes));
+        long bytes = parts.stream().mapToLong(Part::bytes).sum();
+        if (parts.isEmpty() || family.schedule.defers(nowMillis, bytes) || spareBytes.getAsLong() < margin) {
+            return state;
         }
-        for (FamilyState state : families) {
-            long changes = buffer.changes(state.family);
-            state.changedMillis = changes == state.changes ? state.changedMillis : nowMillis;
-            state.changes = changes;
-            list(state, nowMillis);
-            state.schedule.listed(nowMillis, database.isCompactionDue(state.family));
+        CompactionSeries compactions = series.begin(margin, true, () -> isComplete && !writes.isIdle());
+        if (parts.stream()
+                .filter(part -> part.bytes() <= spareBytes.getAsLong()) // listing the inputs costs more
+                .noneMatch(part -> compactions.fits(part.family(), part.from(), part.to(), spareBytes.getAsLong()))) {
+            return state;
         }
-        nextListingMillis = nowMillis + LISTING_MILLIS_PER_FILE * sum(file -> 1);
-        if (!isFirst) { // the first seconds after a start belong to clients
-            plan(nowMillis);
-        }
+        buffer.flush();
+        family.schedule.begun(nowMillis);
+        return new Automatic(new CompactionPass(compactions, rocks::readBytes, parts), family.schedule);
     }
 
-    private void list(FamilyState state, long nowMillis) {
-        long version = state.files.version();
-        state.files = state.files.updated(database, state.family);
-        if (state.files.version() != version) {
-            estimates.listed(nowMillis);
-            blobGarbageBytes = database.blobGarbageBytes(Family.ROWS);
+    private State proceed(Manual current, long nowMillis) {
+        CompactionPass pass = current.pass;
+        manual.advance(current.request, pass.percent());
+        // RocksDB knows the garbage in blob files only after the references to it have been compacted away.
+        if (pass.next() == null
+                && manual.isInProgress(current.request)
+                && inventory.blobGarbageBytes() > MANUAL_BLOB_SHARE * database.fileBytes(Family.ROWS)) {
+            pass.collectBlobs(database.blobFiles(), ranges(inventory.of(Family.ROWS)).all());
         }
+        if (pass.next() != null) {
+            return current;
+        }
+        manual.end(current.request, rocks.isCancelled() ? Result.CANCELLED : pass.result());
+        return endPass(nowMillis);
     }
 
-    private long sum(ToLongFunction<Sst> quantity) {
-        return families.stream().mapToLong(state -> state.files.sum(quantity)).sum();
+    private State proceed(Automatic current, long nowMillis) {
+        if (current.pass.next() != null) {
+            return current;
+        }
+        current.schedule.ended(nowMillis, current.pass.result(), current.pass.overheadBytes());
+        return endPass(nowMillis);
     }
 
-    /** Adds statistics under their INFO names, as of the last listing of the files. May be called from any thread. */
-    void stats(Map<String, Long> stats) {
-        stats.merge("running_compactions", isRewriting ? 1L : 0L, Long::sum); // RocksDB does not count rewrites
-        stats.put("reclaimable_bytes", estimates.bytes() + blobGarbageBytes);
-        stats.put("uncompressed_bytes", sum(Sst::rawBytes));
-        stats.put("compressed_bytes", sum(Sst::dataBytes));
-        stats.put("pending_conversion_files", sum(file -> file.hasOldLayout() ? 1 : 0));
-        stats.put("pending_conversion_bytes", sum(file -> file.hasOldLayout() ? file.bytes() : 0));
+    private State endPass(long nowMillis) {
+        rewrites.plan(nowMillis, writes.isIdle()); // the pass has replaced files
+        return new Waiting();
     }
 
-    // ---- compactions of key ranges
+    // ---- passes
 
-    private CompactionPlan ranges(FamilyState state) {
-        return new CompactionPlan(state.family, state.files, partBytes);
+    /** Compacts the next part of a pass if it has one, and returns the bytes that this has read. */
+    private long compactNext(CompactionPass pass, long nowMillis, LongSupplier spareBytes) {
+        Part part = pass.next();
+        if (part == null) {
+            return 0;
+        }
+        FamilyState family = inventory.of(part.family());
+        long bytes = pass.compactNext(family.files.updated(database, part.family()), spareBytes, writes.isIdle());
+        inventory.list(family, nowMillis);
+        if (part.from() == null && part.to() == null && pass.result() == Result.OK) {
+            family.compactedVersion = family.files.version();
+        }
+        return bytes;
+    }
+
+    private CompactionPlan ranges(FamilyState family) {
+        return new CompactionPlan(family.family, family.files, partBytes);
     }
 
     /**
@@ -227,127 +281,17 @@ final class BackgroundCompactor {
         return Math.max(Math.min(fileBytes, 4 * partBytes), fileBytes / 8);
     }
 
-    private void beginManual(long number, long nowMillis, LongSupplier spareBytes) {
-        passSchedule = null;
-        request = number;
-        buffer.flush();
-        families.forEach(state -> list(state, nowMillis));
-        List<Part> parts =
-                families.stream().flatMap(state -> ranges(state).all().stream()).toList();
-        // An operator must be able to compact when space is already short.
-        long margin = Math.min(marginBytes(database.fileBytes()), spareBytes.getAsLong() / 2);
-        pass = new CompactionPass(series.begin(margin, true, () -> !manual.isInProgress(number)), rocks::readBytes, parts);
-    }
-
-    /** Begins a pass over a column family if it needs one. */
-    private void begin(FamilyState state, long nowMillis, LongSupplier spareBytes) {
-        boolean isIdle = isIdle();
-        if (isCorrupt(state) || !state.schedule.allows(nowMillis, isIdle, pacer.throttlesWriters())) {
-            return;
-        }
-        boolean isUnchanged =
-                nowMillis - state.changedMillis >= UNCHANGED_MILLIS && buffer.changes(state.family) == state.changes;
-        Activity activity = isUnchanged ? Activity.UNCHANGED : isIdle ? Activity.IDLE : Activity.BUSY;
-        List<Part> worthwhile = ranges(state).worthwhile(estimates.of(state), activity);
-        boolean isComplete = isIdle && isTopHeavy(state);
-        List<Part> parts = isComplete ? ranges(state).all() : worthwhile;
-        long margin = marginBytes(state.files.sum(Sst::bytes));
-        long bytes = parts.stream().mapToLong(Part::bytes).sum();
-        if (parts.isEmpty() || state.schedule.defers(nowMillis, bytes) || spareBytes.getAsLong() < margin) {
-            return;
-        }
-        CompactionSeries compactions = series.begin(margin, true, () -> isComplete && !isIdle());
-        if (parts.stream()
-                .filter(part -> part.bytes() <= spareBytes.getAsLong()) // listing the inputs costs more
-                .anyMatch(part -> compactions.fits(part.family(), part.from(), part.to(), spareBytes.getAsLong()))) {
-            buffer.flush();
-            state.schedule.begun(nowMillis);
-            passSchedule = state.schedule;
-            pass = new CompactionPass(compactions, rocks::readBytes, parts);
-        }
-    }
-
-    private boolean isCorrupt(FamilyState state) {
+    private boolean isCorrupt(FamilyState family) {
         Set<String> corrupt = database.corruption().files().keySet();
-        return state.files.files().stream().anyMatch(file -> corrupt.contains(file.name()));
+        return family.files.files().stream().anyMatch(file -> corrupt.contains(file.name()));
     }
 
-    private static boolean isTopHeavy(FamilyState state) {
-        FamilyFiles files = state.files;
+    private static boolean isTopHeavy(FamilyState family) {
+        FamilyFiles files = family.files;
         double share = Math.max(files.upperShare(Sst::bytes), files.upperShare(Sst::rows));
-        return state.schedule.isSettled()
-                && files.version() != state.compactedVersion
+        return family.schedule.isSettled()
+                && files.version() != family.compactedVersion
                 && share >= UPPER_SHARE
                 && share * (files.sum(Sst::bytes) + files.blobBytes()) >= UPPER_BYTES_MIN;
-    }
-
-    /** Compacts the next part of a pass, and returns the bytes that this has read. */
-    private long advance(CompactionPass current, long nowMillis, LongSupplier spareBytes) {
-        long bytes = 0;
-        Part part = current.next();
-        if (part != null) {
-            FamilyState state = families.get(part.family().ordinal());
-            bytes = current.compactNext(state.files.updated(database, state.family), spareBytes, isIdle());
-            list(state, nowMillis);
-            if (part.from() == null && part.to() == null && current.result() == Result.OK) {
-                state.compactedVersion = state.files.version();
-            }
-            manual.advance(request, current.percent());
-        }
-        // RocksDB knows the garbage in blob files only after the references to it have been compacted away.
-        FamilyState elements = families.get(Family.ROWS.ordinal());
-        if (current.next() == null
-                && manual.isInProgress(request)
-                && blobGarbageBytes > MANUAL_BLOB_SHARE * database.fileBytes(Family.ROWS)) {
-            current.collectBlobs(database.blobFiles(), ranges(elements).all());
-        }
-        if (current.next() == null) {
-            manual.end(request, rocks.isCancelled() ? Result.CANCELLED : current.result());
-            if (passSchedule != null) {
-                passSchedule.ended(nowMillis, current.result(), current.overheadBytes());
-            }
-            pass = null;
-            plan(nowMillis); // the pass has replaced files
-        }
-        return bytes;
-    }
-
-    // ---- rewrites of single files
-
-    private void plan(long nowMillis) {
-        List<Rewrite> plan = families.stream()
-                .flatMap(state -> Rewrite.plan(state.family, state.files, recompresses).stream())
-                .sorted(Comparator.comparing(Rewrite::reason))
-                .toList();
-        Map<String, Long> since = new HashMap<>();
-        rewrites.clear();
-        for (Rewrite rewrite : plan) {
-            String name = rewrite.files().get(0).name();
-            long sinceMillis = plannedSinceMillis.getOrDefault(name, nowMillis);
-            since.put(name, sinceMillis);
-            FamilyState state = families.get(rewrite.family().ordinal());
-            if (rewrite.reason() != Rewrite.Reason.RECOMPRESSION
-                    || (isIdle() && state.schedule.isSettled())
-                    || nowMillis - sinceMillis >= SETTLED_MILLIS) {
-                rewrites.add(rewrite);
-            }
-        }
-        plannedSinceMillis = since;
-    }
-
-    /** Returns the bytes that were rewritten. */
-    private long rewrite(Rewrite next, LongSupplier spareBytes) {
-        // A checkpoint may keep the replaced files, so rewrites must not use up the space that writes need.
-        long margin = 2 * next.bytes() + Math.min(sum(Sst::bytes), 4 * partBytes);
-        List<String> names = next.files().stream().map(Sst::name).toList();
-        boolean usesZstd = next.reason() == Rewrite.Reason.RECOMPRESSION;
-        isRewriting = true;
-        try {
-            boolean isRewritten = series.begin(margin, false, () -> false)
-                    .rewrite(next.family(), names, next.files().get(0).level(), usesZstd, spareBytes.getAsLong());
-            return isRewritten ? next.bytes() : 0;
-        } finally {
-            isRewriting = false;
-        }
     }
 }
