@@ -3,7 +3,6 @@ package io.cairn.engine.rows;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -139,8 +138,8 @@ public interface DiskStore extends RowStore {
     Compactions compactions();
 
     /**
-     * Cancels current and future manual compactions and lifts the rate limit of flushes, so that closing does not wait
-     * for them.
+     * Aborts the {@link #compactions} in progress, prevents further ones and lifts the rate limit of flushes, so that
+     * closing does not wait for them.
      */
     void cancelCompactions();
 

@@ -1,11 +1,11 @@
 package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.rocks.LiveFile;
+import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.Switch;
 import java.util.ArrayList;
 import java.util.List;
-import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.engine.rows.rocks.LiveFile;
 
 /**
  * Merges the small files in level 0 of META, EXPIRES and SYSTEM among themselves.
@@ -24,7 +24,7 @@ final class Level0Merger {
     /** Level 0 is worth its compaction once it has this part of the size of the base level. */
     private static final int BASE_PART = 3;
 
-    /** A merge cannot be cancelled, so it must not delay a shutdown for long. */
+    /** RocksDB does not compact level 0 during a merge, which must therefore be short. */
     private static final long MAX_BYTES = 32 << 20;
 
     private final RocksDatabase database;

@@ -1,16 +1,18 @@
 package io.cairn.engine.rows.rocks;
 
-import org.rocksdb.CompactRangeOptions;
+import io.cairn.engine.rows.Family;
 import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.rocksdb.RocksDBException;
-import org.slf4j.Logger;
-import io.cairn.engine.rows.Family;
-import org.rocksdb.TickerType;
-import org.rocksdb.CompressionType;
+import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompactionOptions;
-import java.util.List;
+import org.rocksdb.CompressionType;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.TickerType;
+import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -22,13 +24,16 @@ import org.slf4j.LoggerFactory;
 public final class RocksCompactions {
     private static final Logger LOG = LoggerFactory.getLogger(RocksCompactions.class);
 
-    /** A compaction of given files cannot be cancelled, so it must not delay a shutdown for long. */
+    private static final long POLL_NANOS = 1_000_000;
+
+    /** Larger upper levels are left to a compaction of the entire column family. */
     private static final long MAX_UPPER_BYTES = 1 << 30;
 
     private final RocksDatabase database;
 
     // The compactions of key ranges in progress, each with the condition that cancels it; guarded by itself.
     private final IdentityHashMap<CompactRangeOptions, BooleanSupplier> ranges = new IdentityHashMap<>();
+    private final AtomicInteger calls = new AtomicInteger(); // in progress, of any kind
     private volatile boolean isCancelled;
 
     public RocksCompactions(RocksDatabase database) {
@@ -130,8 +135,13 @@ public final class RocksCompactions {
     }
 
     private void run(String what, RocksDatabase.Work compaction) {
-        if (!isCancelled) {
-            database.work(what, compaction);
+        calls.incrementAndGet(); // first, so that either this call sees the cancellation or cancelAll sees this call
+        try {
+            if (!isCancelled) {
+                database.work(what, compaction);
+            }
+        } finally {
+            calls.decrementAndGet();
         }
     }
 
@@ -146,10 +156,24 @@ public final class RocksCompactions {
         }
     }
 
-    /** Cancels the current and all future calls, because the database is about to be closed. */
-    public void cancelAll() {
+    /**
+     * Cancels the current and all future calls because the database is about to be closed, and waits until none is in
+     * progress. A rewrite has no flag that cancels it, and the compaction of a range ignores its flag while it waits for
+     * an automatic one, so RocksDB has to abort all its compactions.
+     */
+    public synchronized void cancelAll() {
         isCancelled = true;
         checkCancellations();
+        if (calls.get() == 0 || database.isClosed()) {
+            return; // closing stops the automatic compactions
+        }
+        database.work("abort compactions", db -> {
+            db.abortAllCompactions();
+            while (calls.get() > 0) {
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+            db.resumeAllCompactions(); // the last flush may have to wait for a compaction of level 0
+        });
     }
 
     /** Whether {@link #cancelAll} has been called. */
