@@ -31,12 +31,13 @@ import org.slf4j.LoggerFactory;
  *       and wakes the other tasks if anything was written or a key has expired. On an idle server it runs once per
  *       second, or when a key expires.
  *   <li>{@code janitor} expires keys, and evicts them from the memory engine. The {@link DiskEvictor} has its own threads.
- *   <li>{@code wal-retention} flushes rows, and deletes old WAL segments and expired {@link ReplacedData}.
+ *   <li>{@code wal-retention} flushes rows, deletes old WAL segments and expired {@link ReplacedData}, and adjusts
+ *       RocksDB's options.
  *   <li>{@code level0-merge} merges the small SST files of recent flushes.
  *   <li>{@code cache-review} finds out whether the store exceeds its caches, and saves the list of hot rows.
  *   <li>{@code value-scan} finds the long values that can be read without their heads.
- *   <li>{@code garbage} deletes the rows of dropped values, triggers compaction and maintains rollback points.
- *   <li>{@code idle-compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
+ *   <li>{@code garbage} deletes the rows of dropped values, purges their key ranges and maintains rollback points.
+ *   <li>{@code compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
  *   <li>{@code reference-check} runs the {@link ReferenceCheck}.
  *   <li>{@code scrub} verifies the checksums of all files and keeps track of the corrupt ones.
@@ -109,7 +110,7 @@ public final class Janitor {
         Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task reviews = new Task("cache-review", () -> IDLE_MILLIS, context, this::reviewCaches);
-        Task compactions = new Task("idle-compaction", () -> IDLE_MILLIS, context, this::compact);
+        Task compactions = new Task("compaction", () -> IDLE_MILLIS, context, this::compact);
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());

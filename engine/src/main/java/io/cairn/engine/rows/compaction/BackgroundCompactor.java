@@ -10,23 +10,16 @@ import io.cairn.engine.rows.compaction.CompactionPlan.Part;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
-import io.cairn.engine.rows.rocks.GarbageSampler;
+import io.cairn.engine.rows.rocks.RocksCompactions;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
-import io.cairn.engine.rows.rocks.RocksWriter;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
-import io.cairn.engine.rows.rocks.RocksCompactions;
 
 /**
  * Runs the compactions that writes do not cause: at full speed while there are few writes, and otherwise at a low rate.
@@ -51,7 +44,7 @@ import io.cairn.engine.rows.rocks.RocksCompactions;
  *   Manual      -> Waiting     the pass is complete, has failed or is cancelled
  * </pre>
  *
- * <p><i>Confined to the {@code idle-compaction} thread</i>, except for {@link #stats} and {@link #manual}.
+ * <p><i>Confined to the {@code compaction} thread</i>, except for {@link #stats} and {@link #manual}.
  */
 final class BackgroundCompactor {
     private static final long UPPER_BYTES_MIN = 2 << 20;
@@ -201,8 +194,8 @@ final class BackgroundCompactor {
         if (isCorrupt(family) || !family.schedule.allows(nowMillis, isIdle, pacer.throttlesWriters())) {
             return state;
         }
-        boolean isUnchanged = nowMillis - family.changedMillis >= UNCHANGED_MILLIS
-                && buffer.changes(family.family) == family.changes;
+        boolean isUnchanged =
+                nowMillis - family.changedMillis >= UNCHANGED_MILLIS && buffer.changes(family.family) == family.changes;
         Activity activity = isUnchanged ? Activity.UNCHANGED : isIdle ? Activity.IDLE : Activity.BUSY;
         List<Part> worthwhile = ranges(family).worthwhile(inventory.estimates.of(family), activity);
         boolean isComplete = isIdle && isTopHeavy(family);
@@ -230,7 +223,8 @@ final class BackgroundCompactor {
         if (pass.next() == null
                 && manual.isInProgress(current.request)
                 && inventory.blobGarbageBytes() > MANUAL_BLOB_SHARE * database.fileBytes(Family.ROWS)) {
-            pass.collectBlobs(database.blobFiles(), ranges(inventory.of(Family.ROWS)).all());
+            pass.collectBlobs(
+                    database.blobFiles(), ranges(inventory.of(Family.ROWS)).all());
         }
         if (pass.next() != null) {
             return current;

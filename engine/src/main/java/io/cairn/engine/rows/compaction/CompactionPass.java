@@ -2,18 +2,18 @@ package io.cairn.engine.rows.compaction;
 
 import io.cairn.engine.rows.ManualCompaction.Result;
 import io.cairn.engine.rows.compaction.CompactionPlan.Part;
-import java.util.function.LongSupplier;
-import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import io.cairn.engine.rows.rocks.FamilyFiles;
+import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Compacts a list of parts as one {@link CompactionSeries}, and keeps track of the progress.
  *
- * <p><i>Confined to the {@code idle-compaction} thread.</i>
+ * <p><i>Confined to the {@code compaction} thread.</i>
  */
 final class CompactionPass {
     private final CompactionSeries series;

@@ -6,7 +6,7 @@ import io.cairn.engine.rows.rocks.FamilyFiles;
 /**
  * What the {@link BackgroundCompactor} knows about one column family. Times are monotonic.
  *
- * <p><i>Confined to the {@code idle-compaction} thread</i>, except for reads of {@link #files}.
+ * <p><i>Confined to the {@code compaction} thread</i>, except for reads of {@link #files}.
  */
 final class FamilyState {
     final Family family;

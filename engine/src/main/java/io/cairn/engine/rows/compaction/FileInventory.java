@@ -1,21 +1,21 @@
 package io.cairn.engine.rows.compaction;
 
-import java.nio.file.Path;
-import java.util.function.ToLongFunction;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import io.cairn.engine.rows.rocks.GarbageSampler;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.engine.rows.buffer.WriteBuffer;
-import java.util.Map;
-import java.util.stream.Stream;
+import java.nio.file.Path;
 import java.util.List;
-import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
-import io.cairn.engine.rows.Family;
+import java.util.Map;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /**
  * Keeps a recent listing of the files of each column family, and the {@link GarbageEstimates} for them. Times are
  * monotonic.
  *
- * <p><i>Confined to the {@code idle-compaction} thread</i>, except for {@link #stats}.
+ * <p><i>Confined to the {@code compaction} thread</i>, except for {@link #stats}.
  */
 final class FileInventory {
     /** The files are listed less often the more there are. */

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Nothing is saved. After a start, the same garbage is found in the same files.
  * </ul>
  *
- * <p><i>Confined to the {@code idle-compaction} thread</i>, except for {@link #bytes}.
+ * <p><i>Confined to the {@code compaction} thread</i>, except for {@link #bytes}.
  */
 final class GarbageEstimates {
     private static final Logger LOG = LoggerFactory.getLogger(GarbageEstimates.class);

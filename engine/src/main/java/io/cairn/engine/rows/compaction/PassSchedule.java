@@ -5,7 +5,7 @@ import io.cairn.engine.rows.ManualCompaction.Result;
 /**
  * Decides when an automatic {@link CompactionPass} over one column family may begin. Times are monotonic.
  *
- * <p><i>Confined to the {@code idle-compaction} thread.</i>
+ * <p><i>Confined to the {@code compaction} thread.</i>
  */
 final class PassSchedule {
     /** Each pass flushes and compacts level 0, so under writes the garbage of this period is collected together. */

@@ -1,17 +1,17 @@
 package io.cairn.engine.rows.compaction;
 
-import java.util.Queue;
-import java.util.List;
+import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
 import java.util.ArrayDeque;
 import java.util.Comparator;
-import java.util.Map;
 import java.util.HashMap;
-import io.cairn.engine.rows.rocks.FamilyFiles.Sst;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
 
 /**
  * The {@link Rewrite rewrites} that are due, in order of priority. Times are monotonic.
  *
- * <p><i>Confined to the {@code idle-compaction} thread</i>, except for {@link #isRewriting}.
+ * <p><i>Confined to the {@code compaction} thread</i>, except for {@link #isRewriting}.
  */
 final class RewriteQueue {
     /** Under writes, a file is recompressed only after it has lasted this long, and is likely to last longer. */

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts, watches and cancels COMPACT as an operator does. */
 final class CompactIT {
-    private static final String TASK = "idle-compaction";
+    private static final String TASK = "compaction";
 
     @RegisterExtension
     final Testbed testbed = new Testbed();

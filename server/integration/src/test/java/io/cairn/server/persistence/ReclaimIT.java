@@ -27,7 +27,7 @@ import org.rocksdb.RocksDB;
 
 /** Shrinks each data type in each way, beside small or large rows, on an idle or a busy primary and its replica. */
 final class ReclaimIT {
-    private static final String TASK = "idle-compaction";
+    private static final String TASK = "compaction";
     private static final int DATA_BYTES = 8_100_000;
     private static final int OTHER_BYTES = 600_000;
     private static final int MAX_SECONDS = 300;

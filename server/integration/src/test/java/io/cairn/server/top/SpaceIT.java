@@ -86,7 +86,7 @@ final class SpaceIT {
     void estimatesEachPrefixWithinAFifthAndLeavesOutGarbage() throws IOException {
         try (RunningServer server = RunningServer.start("--save", "");
                 RespClient client = new RespClient(server.port())) {
-            server.scheduler().hold("idle-compaction");
+            server.scheduler().hold("compaction");
             DiskStore store = server.context().keyspace().diskStore();
             Map<Kind, Double> sizes = new HashMap<>();
             for (Kind kind : KINDS) {
