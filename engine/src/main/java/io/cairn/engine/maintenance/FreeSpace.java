@@ -22,7 +22,7 @@ final class FreeSpace {
     private final EngineContext context;
     private final EngineOptions options;
     private final LongSupplier usableBytes;
-    private final Reclaimer reclaimer = new Reclaimer();
+    private final UrgentCompactor compactor = new UrgentCompactor();
     private volatile long minFreeBytes;
     private volatile long seenBytes = -1;
     private boolean isRefusing; // confined to the thread that calls check()
@@ -113,7 +113,7 @@ final class FreeSpace {
         }
         Keyspace keyspace = context.keyspace();
         if (isRefusing && !options.memory() && keyspace.failure() == null) {
-            reclaimer.check(keyspace);
+            compactor.check(keyspace);
         }
     }
 }

@@ -345,7 +345,7 @@ public final class Janitor {
 
     private boolean compact() {
         Keyspace keyspace = context.keyspace();
-        // On a nearly full disk, Reclaimer compacts.
+        // On a nearly full disk, UrgentCompactor compacts.
         if (keyspace.store() instanceof DiskStore disk && keyspace.failure() == null && space.spareBytes() >= 0) {
             disk.compactions().runBackground(clock.monotonicMillis(), space::spareBytes);
         }

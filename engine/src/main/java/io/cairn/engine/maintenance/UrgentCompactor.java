@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Confined to the free-space thread, except for the compaction.</i>
  */
-final class Reclaimer {
-    private static final Logger LOG = LoggerFactory.getLogger(Reclaimer.class);
+final class UrgentCompactor {
+    private static final Logger LOG = LoggerFactory.getLogger(UrgentCompactor.class);
 
     private static final long DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private long seen = -1;
-    private long reclaimed = -1;
+    private long compacted = -1;
     private volatile boolean working;
     private volatile long notBeforeNanos = Stopwatch.nanos();
 
@@ -35,15 +35,15 @@ final class Reclaimer {
         boolean paused = offset == seen;
         seen = offset;
         long overdueNanos = Stopwatch.nanos() - notBeforeNanos;
-        if (offset == reclaimed || working || overdueNanos < (paused ? 0 : DELAY_NANOS)) {
+        if (offset == compacted || working || overdueNanos < (paused ? 0 : DELAY_NANOS)) {
             return;
         }
-        reclaimed = offset;
+        compacted = offset;
         working = true;
-        Threads.startDaemon("rows-reclaim", () -> reclaim(keyspace));
+        Threads.startDaemon("urgent-compaction", () -> compact(keyspace));
     }
 
-    private void reclaim(Keyspace keyspace) {
+    private void compact(Keyspace keyspace) {
         long started = Stopwatch.nanos();
         try {
             if (keyspace.store() instanceof DiskStore disk) {
