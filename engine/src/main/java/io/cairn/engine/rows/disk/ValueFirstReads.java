@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which cold keys are looked up in VALUES alone, instead of in META and then in VALUES. That is correct for the
- * {@link CurrentValues}, and worthwhile if the key probably has a long value.
+ * {@link MatchingHeaders}, and worthwhile if the key probably has a long value.
  *
  * <p>Cold reads of long values pay for the scan that finds those keys, each with about the cost of one lookup. A store
  * without such reads is therefore never scanned.
@@ -44,7 +44,7 @@ final class ValueFirstReads {
             Stream.generate(RecentShare::new).limit(PREFIX_GROUPS).toArray(RecentShare[]::new);
     private final LongAdder longReads = new LongAdder();
     private final LongAdder savedLookups = new LongAdder();
-    private volatile @Nullable CurrentValues current;
+    private volatile @Nullable MatchingHeaders current;
 
     // Confined to the scanning thread.
     private long creditBytes;
@@ -56,7 +56,7 @@ final class ValueFirstReads {
 
     /** Whether to begin with the value row of a key, which the caller has just missed in the write buffer. */
     boolean appliesTo(int hash, int namespace, byte[] key) {
-        CurrentValues known = current;
+        MatchingHeaders known = current;
         return known != null
                 && longShare(key).reaches(Switch.VALUE_FIRST_PERCENT.value())
                 && known.contains(hash, namespace, key);
@@ -94,9 +94,9 @@ final class ValueFirstReads {
         return longShares[Math.floorMod(prefix, PREFIX_GROUPS)];
     }
 
-    /** See {@link CurrentValues#flushed}. A scan that begins after this call finds the memtable's rows in RocksDB. */
+    /** See {@link MatchingHeaders#flushed}. A scan that begins after this call finds the memtable's rows in RocksDB. */
     void flushed(Memtable memtable) {
-        CurrentValues known = current;
+        MatchingHeaders known = current;
         if (known != null) {
             known.flushed(memtable);
         }
@@ -116,7 +116,7 @@ final class ValueFirstReads {
     boolean scan(Runnable flush) {
         creditBytes =
                 Math.min(MAX_STEP_BYTES, creditBytes + longReads.sumThenReset() * Switch.VALUE_SCAN_BYTES.value());
-        CurrentValues known = current;
+        MatchingHeaders known = current;
         if (known != null && known.excludesMost()) {
             forget();
             creditBytes = -PAUSED_SCANS * database.fileBytes(Family.VALUES);
@@ -127,7 +127,7 @@ final class ValueFirstReads {
             return false;
         }
         if (known == null) {
-            current = new CurrentValues((int) (database.tuning().options().writeBufferBytes() / MEMTABLE_PART));
+            current = new MatchingHeaders((int) (database.tuning().options().writeBufferBytes() / MEMTABLE_PART));
             needsFlush = true;
         } else if (needsFlush) {
             flush.run();

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i> Only one thread scans.
  */
-final class CurrentValues {
+final class MatchingHeaders {
     /** Beyond this many short keys between two long ones, a seek is cheaper than further steps. */
     private static final int MAX_STEPS = 16;
 
@@ -45,7 +45,7 @@ final class CurrentValues {
     /** The first full key that the scan has not passed, or null once it has ended. */
     private volatile byte @Nullable [] unscanned = new byte[0];
 
-    CurrentValues(int heapBytes) {
+    MatchingHeaders(int heapBytes) {
         excluded = new AtomicLongArray(heapBytes / Long.BYTES);
         bits = excluded.length() * Long.SIZE;
     }
