@@ -102,7 +102,7 @@ public final class GarbageSampler {
         final Family family;
         final Sst file;
         final List<Sst> newer;
-        final CurrentRows currentRows;
+        final RowLookup currentRows;
         double bytes;
         double shrunkBytes;
 
@@ -118,7 +118,7 @@ public final class GarbageSampler {
                     .takeWhile(other -> !other.name().equals(file.name()))
                     .filter(other -> other.overlaps(file.firstKey(), file.lastKey()))
                     .toList();
-            this.currentRows = new CurrentRows(database, buffer, family);
+            this.currentRows = new RowLookup(database, buffer, family);
         }
 
         void addRows(SstRows rows, int count) throws RocksDBException, IOException {
@@ -141,7 +141,7 @@ public final class GarbageSampler {
             Row current = stored == null ? null : currentRows.of(stored.key());
             if (stored == null || current == null) {
                 add(stored == null ? block.limit() : stored.key(), weight, 0);
-            } else if (!CurrentRows.isSame(stored, current)) {
+            } else if (!RowLookup.isSame(stored, current)) {
                 double keyBytes = stored.key().length;
                 add(stored.key(), weight, (keyBytes + current.valueBytes()) / (keyBytes + stored.valueBytes()));
             }
@@ -163,7 +163,7 @@ public final class GarbageSampler {
         private void addBlob(byte[] key, Reference stored, double weight) throws RocksDBException {
             double storedBytes = (double) Math.max(1, stored.bytes);
             Row current = currentRows.of(key);
-            if (current == null || current.valueBytes() != CurrentRows.IN_BLOB) {
+            if (current == null || current.valueBytes() != RowLookup.IN_BLOB) {
                 add(key, weight, current == null ? 0 : current.valueBytes() / storedBytes);
                 return;
             }

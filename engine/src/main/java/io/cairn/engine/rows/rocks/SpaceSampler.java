@@ -84,7 +84,7 @@ public final class SpaceSampler {
         skippedBytes += listing.sum(file -> file.hasOldLayout() ? file.bytes() : 0);
         List<Sst> files =
                 listing.files().stream().filter(file -> !file.hasOldLayout()).toList();
-        CurrentRows current = new CurrentRows(database, buffer, family);
+        RowLookup current = new RowLookup(database, buffer, family);
         spread(
                 files.stream().map(Sst::name).toList(),
                 files.stream().mapToLong(Sst::bytes).toArray(),
@@ -133,7 +133,7 @@ public final class SpaceSampler {
         });
     }
 
-    private void sampleTable(Family family, Sst file, CurrentRows current, long[] offsets, double weight)
+    private void sampleTable(Family family, Sst file, RowLookup current, long[] offsets, double weight)
             throws RocksDBException, IOException {
         Path path = directory.resolve(file.name());
         double dataShare = (double) file.dataBytes() / file.bytes(); // the rest is the index and the filter
@@ -159,7 +159,7 @@ public final class SpaceSampler {
     }
 
     private void sampleBlock(
-            Family family, CurrentRows current, List<Row> rows, int draws, double weight, double blockBytes)
+            Family family, RowLookup current, List<Row> rows, int draws, double weight, double blockBytes)
             throws RocksDBException {
         long rawBytes = rows.stream().mapToLong(Row::rawBytes).sum();
         // Tombstones are not listed. If the rows are far too small to fill their block, tombstones take the rest.
@@ -180,9 +180,8 @@ public final class SpaceSampler {
             if (at > from) {
                 double bytes = (at - from) * weight;
                 Row now = current.of(row.key());
-                byte[] header = now == null || !CurrentRows.isSame(row, now)
-                        ? null
-                        : headers.of(family, row.key(), row.prefix());
+                byte[] header =
+                        now == null || !RowLookup.isSame(row, now) ? null : headers.of(family, row.key(), row.prefix());
                 if (header == null) {
                     garbageBytes += bytes * rowShare;
                 } else {
@@ -199,7 +198,7 @@ public final class SpaceSampler {
         long[] sizes = names.stream()
                 .mapToLong(name -> directory.resolve(name).toFile().length())
                 .toArray();
-        CurrentRows current = new CurrentRows(database, buffer, Family.ROWS);
+        RowLookup current = new RowLookup(database, buffer, Family.ROWS);
         spread(names, sizes, drawsPerByte * Arrays.stream(sizes).sum(), (index, offsets, weight) -> {
             List<Map.Entry<byte[], Integer>> drawn = new ArrayList<>();
             BlobFile.keysAt(
@@ -211,7 +210,7 @@ public final class SpaceSampler {
                 Map.Entry<byte[], Integer> blob = drawn.get(i);
                 Row now = current.of(blob.getKey());
                 int draws = blob.getValue();
-                if (now == null || now.valueBytes() != CurrentRows.IN_BLOB) {
+                if (now == null || now.valueBytes() != RowLookup.IN_BLOB) {
                     garbageBytes += draws * weight;
                 } else {
                     live.add(new FileSample.Row(Family.ROWS, blob.getKey(), EMPTY, draws, draws * weight, 0));

@@ -20,7 +20,7 @@ import org.rocksdb.RocksDBException;
  *
  * <p><i>Confined to one thread</i>, within {@link RocksDatabase#work}.
  */
-final class CurrentRows {
+final class RowLookup {
     /** The length of a row that is in a blob file. */
     static final int IN_BLOB = Integer.MAX_VALUE;
 
@@ -32,7 +32,7 @@ final class CurrentRows {
     private final boolean hasBlobs;
     private final List<RowRange> dropped;
 
-    CurrentRows(RocksDatabase database, WriteBuffer buffer, Family family) {
+    RowLookup(RocksDatabase database, WriteBuffer buffer, Family family) {
         this.database = database;
         this.buffer = buffer;
         this.family = family;
