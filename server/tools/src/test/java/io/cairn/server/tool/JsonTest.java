@@ -25,7 +25,6 @@ class JsonTest {
     @Test
     void escapesQuotesAndAllControlCharacters() {
         assertEquals(
-                "{\"a\\\"\":\"\\\\\\n\\u001b\\u007f\\u009bé\"}",
-                Json.text(Json.object("a\"", "\\\n\033\177\233é")));
+                "{\"a\\\"\":\"\\\\\\n\\u001b\\u007f\\u009bé\"}", Json.text(Json.object("a\"", "\\\n\033\177\233é")));
     }
 }
