@@ -116,7 +116,11 @@ final class KeyspaceReplacer {
         }
         LostWrites.keepBeforeFullResync(data, wal, old.state(), known, primary != null, discarded);
         if (mayHaveData(old) && !isContinuedBy(known, snapshot.end())) {
-            ReplacedNote note = new ReplacedNote(old.state().allKeys(), discarded == Discarded.MAYBE_ACKNOWLEDGED);
+            // The other shards of a cluster have the function libraries of a node that has been drained.
+            boolean isDrained =
+                    old.state().hasSlots() && old.lagBytes() == 0 && old.state().ownKeys() == 0;
+            ReplacedNote note =
+                    new ReplacedNote(old.state().allKeys(), discarded == Discarded.MAYBE_ACKNOWLEDGED && !isDrained);
             data.announceReplaced(active.generation().name(), context.clock().wallMillis(), note);
         }
     }

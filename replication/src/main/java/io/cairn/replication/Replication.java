@@ -22,6 +22,7 @@ import io.cairn.replication.quorum.Voter;
 import io.cairn.replication.quorum.VoterState;
 import io.cairn.replication.replica.CatchUp;
 import io.cairn.replication.replica.DataSetGuard;
+import io.cairn.replication.replica.FormerRole;
 import io.cairn.replication.replica.Intent;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.LinkState;
@@ -391,10 +392,13 @@ public final class Replication {
 
     private void begin(String host, int port, Intent intent, boolean forceFullResync, Consumer<ReplicaLink> prepare) {
         engine.context().exclusively(() -> {
+            FormerRole former =
+                    new FormerRole(engine.isReplica() ? null : engine.identity().id(), link != null && !isLinkDown());
             leader.stop();
             stopLink();
             engine.follow();
             ReplicaLink next = newLink(host, port, intent, forceFullResync);
+            next.succeeds(former);
             prepare.accept(next);
             link = next;
             LOG.info(

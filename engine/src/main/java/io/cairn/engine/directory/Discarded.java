@@ -8,6 +8,6 @@ package io.cairn.engine.directory;
 public enum Discarded {
     /** Clients may have seen them acknowledged, so the operator must review the saved copy. */
     MAYBE_ACKNOWLEDGED,
-    /** The primary is expected to have every write that was acknowledged. */
+    /** Another node has every write that was acknowledged. */
     UNACKNOWLEDGED
 }

@@ -16,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  *   <li>A primary with another {@link DataSetId} is refused in the handshake, unless the two histories have a common
  *       part. That is the case if both nodes have named data that had no ID.
  *   <li>If either ID is unknown, as with Redis, an empty snapshot is refused unless it continues this node's history.
- *       Clients soon write to that primary, so the refusal holds for its replication ID. It also holds for its run ID,
- *       because Redis takes a new replication ID when it frees its backlog.
+ *       Clients soon write to that primary, so a snapshot with under a tenth of this node's keys counts as empty, and the
+ *       refusal holds for its replication ID. It also holds for its run ID, because Redis takes a new replication ID
+ *       when it frees its backlog.
  *   <li>A primary that was {@linkplain Intent#CHOSEN chosen} is accepted until the first sync completes. After a restart,
  *       only the data that it had begun to send is accepted.
  * </ul>
@@ -27,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the link thread.</i>
  */
 public final class DataSetGuard {
+    private static final int EMPTIED_RATIO = 10;
+
     private final LinkContext context;
     private final Engine engine;
     private final Path directory;
@@ -126,10 +129,9 @@ public final class DataSetGuard {
     boolean permits(PrimaryInfo primary, SnapshotPoint point, long keys) {
         boolean areBothKnown = primary.dataSet() != null && engine.dataSet() != null;
         WalIdentity ids = Objects.requireNonNullElse(primary.ids(), WalIdentity.of(point.id()));
-        if (keys > 0
+        if (!isEmptied(keys)
                 || areBothKnown
                 || isAccepted(primary, point.id())
-                || engine.keyspace().state().allKeys() == 0
                 || engine.isContinuedBy(ids, point.offset())) {
             return true;
         }
@@ -147,7 +149,7 @@ public final class DataSetGuard {
         if (primary.dataSet() != null) {
             return primary.dataSet();
         }
-        boolean isSameServer = !primary.isCairn() && keys > 0 && !isChosen(primary, point.id());
+        boolean isSameServer = !primary.isCairn() && !isEmptied(keys) && !isChosen(primary, point.id());
         if (own != null
                 && (isSameServer || isRelated(primary) || engine.identity().endOf(point.id()) > 0)) {
             return own;
@@ -163,6 +165,10 @@ public final class DataSetGuard {
             intent = Intent.CONFIGURED;
         }
         record(GuardRecord.NONE);
+    }
+
+    private boolean isEmptied(long snapshotKeys) {
+        return snapshotKeys * EMPTIED_RATIO < engine.keyspace().state().allKeys();
     }
 
     private boolean isAccepted(PrimaryInfo primary, @Nullable String replicationId) {
@@ -186,7 +192,7 @@ public final class DataSetGuard {
         if (!ids.isEmpty()) {
             record(new GuardRecord(true, ids));
         }
-        refuse("that primary has sent an empty snapshot, and this node has data");
+        refuse("that primary has sent a snapshot that is empty, or has under a tenth of the keys of this node");
     }
 
     private void refuse(String cause) {

@@ -181,17 +181,8 @@ final class Handshake {
 
     /** What the primary has reported in a handshake that began at the given monotonic time. */
     PrimaryInfo primary(long beganMillis) {
-        PrimaryHistory known = primary;
         return new PrimaryInfo(
-                primaryIds(),
-                primaryOffset,
-                known == null ? 0 : known.start(),
-                dataSet,
-                runId,
-                dialects,
-                isWithCairn(),
-                isWithValkey(),
-                beganMillis);
+                primaryIds(), primaryOffset, dataSet, runId, dialects, isWithCairn(), isWithValkey(), beganMillis);
     }
 
     /** Whether the primary is a Cairn node of any release. */

@@ -1,11 +1,11 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.DataSetId;
 import io.cairn.engine.directory.Discarded;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.quorum.Voter;
-import io.cairn.wal.WalIdentity;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -43,6 +43,7 @@ final class LinkConnection {
     private @Nullable PeerChannel channel;
     private int attempt;
     private PrimaryInfo primary = PrimaryInfo.UNKNOWN;
+    private FormerRole former = FormerRole.UNKNOWN;
 
     LinkConnection(String host, int port, Intent intent, boolean forceFullResync, LinkContext context, Voter voter) {
         this.host = host;
@@ -155,19 +156,21 @@ final class LinkConnection {
         primary = reported;
     }
 
+    /** Records what this node was before the link, until a sync completes. */
+    void succeeds(FormerRole role) {
+        former = role;
+    }
+
+    FormerRole former() {
+        return former;
+    }
+
     /**
      * What a rollback or a full resync from the primary would discard. The failover protocol vouches for a primary of this
-     * node's group. A replica that has been away for longer than its primary retains the WAL can prove nothing, but the
-     * same data set has then moved on by more than that WAL.
+     * node's group, and a working primary that this node has just left still has its own data set.
      */
     Discarded discarded() {
-        WalIdentity ids = primary.ids();
-        String dataSet = engine.dataSet();
-        boolean wasAway = dataSet != null
-                && dataSet.equals(primary.dataSet())
-                && ids != null
-                && engine.identity().commonEnd(ids) < 0
-                && primary.backlogStart() > engine.offset() + 1;
-        return wasAway || quorum.isSuccessor() ? Discarded.UNACKNOWLEDGED : Discarded.MAYBE_ACKNOWLEDGED;
+        boolean hasMoved = former.wasConnected() && DataSetId.areUnrelated(engine.dataSet(), primary.dataSet());
+        return hasMoved || quorum.isSuccessor() ? Discarded.UNACKNOWLEDGED : Discarded.MAYBE_ACKNOWLEDGED;
     }
 }

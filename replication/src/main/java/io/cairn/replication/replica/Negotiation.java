@@ -122,6 +122,11 @@ final class Negotiation {
             refuse(promotion.refusal(link.host, link.port));
             return false;
         }
+        WalIdentity ids = primary.ids();
+        if (ids != null && ids.id().equals(link.former().ledId())) { // a promotion would have changed the ID
+            control.disconnect("that node replicates from this one, so following it would close a cycle");
+            return false;
+        }
         // An emptied primary recovers from the members of its group, so these must meet it first.
         boolean isInGroup = link.quorum.isSynchronous();
         if (!isInGroup && refusesData(primary)) {

@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ids its replication ids, or null if it did not report them
  * @param offset its replication offset
- * @param backlogStart the oldest position from which it can serve a partial resync, or 0 if it did not report that
  * @param dataSet its data set ID, or null if it has none
  * @param runId its run ID, or null if it was not asked or did not report it
  * @param dialects the JSON dialects of its stream
@@ -20,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 record PrimaryInfo(
         @Nullable WalIdentity ids,
         long offset,
-        long backlogStart,
+
         @Nullable String dataSet,
         @Nullable String runId,
         DialectHistory dialects,
@@ -28,5 +27,5 @@ record PrimaryInfo(
         boolean isValkey,
         long handshakeMillis) {
     /** The value before the first handshake. */
-    static final PrimaryInfo UNKNOWN = new PrimaryInfo(null, 0, 0, null, null, DialectHistory.NONE, false, false, 0);
+    static final PrimaryInfo UNKNOWN = new PrimaryInfo(null, 0, null, null, DialectHistory.NONE, false, false, 0);
 }

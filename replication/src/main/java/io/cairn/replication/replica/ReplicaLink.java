@@ -246,6 +246,11 @@ public final class ReplicaLink {
         negotiation.askToTakeOver(successor);
     }
 
+    /** Records what this node was before. Must be called before {@link #start}. */
+    public void succeeds(FormerRole role) {
+        link.succeeds(role);
+    }
+
     /** Declares that the primary is the one from before a restart. Must be called before {@link #start}. */
     public void resume() {
         link.quorum.resume();
@@ -363,6 +368,7 @@ public final class ReplicaLink {
         }
         link.backoff.reset();
         promotion.followed();
+        link.succeeds(FormerRole.UNKNOWN);
         link.guard.synced();
         fullResync.online();
         link.policy.online();

@@ -190,23 +190,38 @@ class EmptiedPrimaryIT {
     }
 
     @Test
-    void replicaThatWasAwayForTooLongKeepsACopyWithoutAProblem() throws IOException {
-        Node primary = cairn("--wal-segment-bytes", "1mb", "--wal-retention-bytes", "1");
-        Node replica = attach(cairn(), primary);
-        String followed = replica.field("master_replid");
-        replica.stop();
-        for (int start = 0; start < 2; start++) { // the second start forgets the replica's replication ID
-            primary.stop();
-            primary.start();
-            for (int i = 0; i < 4; i++) {
-                primary.text("SET", "filler", "x".repeat(600_000));
-                primary.server().awaitIdle();
-            }
-        }
-        assertNotEquals(followed, primary.field("master_replid2"));
-        replica.startAsReplicaOf(primary).awaitInfo("master_link_status:up", "link_full_resyncs:1");
+    void replicaThatLeavesAWorkingPrimaryKeepsACopyWithoutAProblem() throws IOException {
+        Node replica = attach(cairn(), cairn());
+        Node other = cairn().start();
+        replica.follow(other);
+        replica.awaitInfo("master_link_status:up", "data_set_id:" + other.field("data_set_id"));
         assertEquals(1, copies(replica).size());
         assertFalse(replica.text("INFO", "health").contains("problem"));
+    }
+
+    @Test
+    void primaryDoesNotFollowTheEndOfItsOwnChain() throws IOException {
+        Node primary = cairn();
+        Node middle = attach(cairn(), primary);
+        Node last = cairn().startAsReplicaOf(middle);
+        last.awaitInfo("master_link_status:up");
+        primary.follow(last);
+        awaitTwoAttempts(primary);
+        assertEquals("down", primary.field("master_link_status"));
+        last.promote();
+        primary.awaitInfo("master_link_status:up", "link_full_resyncs:0");
+    }
+
+    @Test
+    void refusesARedisThatClientsHaveWrittenToBeforeItsFirstSnapshot() throws IOException {
+        Node redis = redis(PeerServer.INSTALLED);
+        Node replica = attach(cairn(), redis);
+        redis.text("EVAL", "for i = 1, 99 do redis.call('SET', i, i) end return 1", 0);
+        replica.awaitReply("100", "DBSIZE");
+        replica.stop();
+        restartEmpty(redis);
+        redis.text("MSET", "a", 1, "b", 2);
+        awaitRefusal(replica.startAsReplicaOf(redis));
     }
 
     @Test

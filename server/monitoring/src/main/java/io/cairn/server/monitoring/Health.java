@@ -387,7 +387,7 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
             warning(
                     found,
                     "data_replaced",
-                    "A full resync has replaced data of this node that its primary may lack.",
+                    "This node has discarded data that no other node may have.",
                     "The former data is in replaced/ of its data directory, until replaced-data-retention-seconds have passed. Move it elsewhere and start a server on it, or delete it.");
         }
     }
