@@ -11,6 +11,7 @@ import io.cairn.engine.directory.Discarded;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.InitialData;
 import io.cairn.engine.directory.LostWrites;
+import io.cairn.engine.directory.ReplacedNote;
 import io.cairn.engine.directory.ResumeNote;
 import io.cairn.engine.directory.SortQuota;
 import io.cairn.engine.directory.Staging;
@@ -23,6 +24,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
+import io.cairn.engine.offline.DataCopy;
 import io.cairn.engine.recovery.DirectoryOpener;
 import io.cairn.engine.recovery.StartupCheck;
 import io.cairn.engine.replay.Applier;
@@ -33,6 +35,7 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.engine.rows.memory.MemoryRowStore;
 import io.cairn.platform.files.DiskCalls;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
@@ -40,6 +43,7 @@ import io.cairn.wal.WalIdentity;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -370,6 +374,23 @@ public final class Engine implements Closeable {
     }
 
     // ---- checkpoint and replacement
+
+    /**
+     * Keeps a copy of the data in {@code replaced/} for the operator's review, unless the node has no WAL. The caller is
+     * about to delete keys that no other node may have. Calls must not overlap.
+     */
+    public void keepCopy() throws IOException {
+        if (!options.log()) {
+            return;
+        }
+        LocalFiles.deleteRecursively(data.unfinishedCopy());
+        try (Checkpoint checkpoint = checkpoint()) {
+            long keys = DataCopy.create(checkpoint, options.withDirectory(data.unfinishedCopy()));
+            Path copy = data.keepCopy(clock().wallMillis(), new ReplacedNote(keys, true));
+            LOG.warn("kept a copy of the data before deleting keys that no other node may have path={}", copy);
+        }
+        janitor.replacedData().refresh();
+    }
 
     /** Creates a checkpoint of the keyspace and pins the WAL at its offset. */
     public Checkpoint checkpoint() throws IOException {

@@ -52,6 +52,7 @@ import org.slf4j.LoggerFactory;
  *   gen-000008/          a new generation that is being filled, see {@link Staging}
  *   cut-off/             writes discarded by a rollback, see {@link LostWrites}
  *   replaced/TIME-gen-000006/  a data directory with a generation that a full resync replaced, see {@link ReplacedNote}
+ *   replaced/TIME-gen-000000/  the same with a copy of the data, from before the keys of lost slots were deleted
  *   checkpoints/         hard-linked copies of the row store that are being read
  *   temp-gen-000007.*    a file of that generation that is being written
  * </pre>
@@ -80,6 +81,7 @@ public final class DataDirectory implements Closeable {
     private static final String GENERATION = "gen-";
     private static final String TEMPORARY = "temp-";
     private static final String REPLACED = "replaced";
+    private static final String COPY = GENERATION + "000000"; // No generation has this number.
     private static final Pattern REPLACED_NAME = Pattern.compile("[0-9]{8}T[0-9]{6}Z-(" + GENERATION + "[0-9]+)");
     private static final DateTimeFormatter REPLACED_TIME =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
@@ -471,6 +473,27 @@ public final class DataDirectory implements Closeable {
             LocalFiles.sync(root);
             LOG.warn("kept the data that a full resync or a repair replaced path={}", target);
         }
+    }
+
+    /** Returns the path at which to create a data directory for {@link #keepCopy}. The next start deletes it. */
+    public Path unfinishedCopy() {
+        return temporary(COPY);
+    }
+
+    /** Durably moves the {@link #unfinishedCopy} to {@code replaced/}, and returns its new path. */
+    public synchronized Path keepCopy(long wallMillis, ReplacedNote note) throws IOException {
+        note.writeTo(unfinishedCopy());
+        Path replaced = Files.createDirectories(root.resolve(REPLACED));
+        Instant time = Instant.ofEpochMilli(wallMillis);
+        Path target;
+        do {
+            target = replaced.resolve(REPLACED_TIME.format(time) + "-" + COPY);
+            time = time.plusSeconds(1);
+        } while (Files.exists(target));
+        Files.move(unfinishedCopy(), target, StandardCopyOption.ATOMIC_MOVE);
+        LocalFiles.sync(replaced);
+        LocalFiles.sync(root);
+        return target;
     }
 
     /** Returns the data directories in {@code replaced/} that have received their generation. */

@@ -105,6 +105,12 @@ public record EngineOptions(
                 limits);
     }
 
+    /** Returns a copy for another data directory. */
+    public EngineOptions withDirectory(Path other) {
+        return new EngineOptions(
+                other, memory, log, databases, slots, wal, rocks, replayBytesMax, minFreeBytes, clock, newId, limits);
+    }
+
     /** Returns a copy with another clock. */
     public EngineOptions withClock(Clock other) {
         return new EngineOptions(

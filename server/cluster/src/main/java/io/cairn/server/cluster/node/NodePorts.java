@@ -133,8 +133,12 @@ public interface NodePorts {
     /** Asks the primary to remove this replica from its quorum, or withdraws that request. */
     void leaveQuorum(boolean leaves);
 
-    /** Deletes the keys of these slots. */
-    void drop(BitSet slots, Runnable dropped);
+    /**
+     * Deletes the keys of these slots.
+     *
+     * @param keepsCopy whether to keep a copy of the data first, because the new owner may lack these keys
+     */
+    void drop(BitSet slots, boolean keepsCopy, Runnable dropped);
 
     /** Pauses writes until {@link #resume}; {@code paused} runs once the offset no longer advances. */
     void pause(Runnable paused);

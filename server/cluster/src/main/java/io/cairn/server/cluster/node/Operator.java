@@ -187,7 +187,7 @@ final class Operator {
         BitSet all = new BitSet(Topology.SLOTS);
         all.set(0, Topology.SLOTS);
         nodes.replicated = OpenSlots.NONE;
-        role.leadAndFlush(() -> claims.drop(all, () -> {}));
+        role.leadAndFlush(() -> claims.drop(all, false, () -> {}));
     }
 
     /** Leaves the shard and becomes an empty primary. */

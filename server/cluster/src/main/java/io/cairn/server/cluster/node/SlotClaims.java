@@ -22,6 +22,9 @@ final class SlotClaims {
     private final Role role;
     private final BitSet dropping = new BitSet(Topology.SLOTS);
 
+    /** The slots that this node has last lost at the end of a migration. A restart forgets them, which costs only a copy. */
+    private final BitSet handedOver = new BitSet(Topology.SLOTS);
+
     SlotClaims(KnownNodes nodes, NodePorts ports, Messenger messenger, Role role) {
         this.nodes = nodes;
         this.ports = ports;
@@ -50,6 +53,7 @@ final class SlotClaims {
                             || isGiven(slot, epoch))) {
                 if (owner == myPrimary && owner != null) {
                     taken.set(slot);
+                    handedOver.set(slot, nodes.given.containsKey(slot));
                 }
                 nodes.own(slot, by);
             }
@@ -103,6 +107,9 @@ final class SlotClaims {
      * Deletes the keys of lost slots. Called after the new topology is published and the data is loaded. The slots stay
      * recorded in {@code nodes.conf} until the deletion completes; otherwise, after a crash, their keys would be
      * mistaken for an import.
+     *
+     * <p>A slot can also be lost without a migration, for example to the node of another cluster after a wrong CLUSTER
+     * MEET. This shard then has the only copy of its keys.
      */
     void dropLost() {
         BitSet now = (BitSet) nodes.lost.clone();
@@ -120,7 +127,10 @@ final class SlotClaims {
             }
         }
         if (!now.isEmpty()) {
-            drop(now, () -> {
+            BitSet seized = (BitSet) now.clone();
+            seized.andNot(handedOver);
+            seized.andNot(ports.slots().lost());
+            drop(now, !seized.isEmpty(), () -> {
                 if (nodes.lost.intersects(now)) {
                     nodes.lost.andNot(now);
                     nodes.bind(); // Otherwise, after a crash, the deletion would be repeated on newly imported keys.
@@ -149,10 +159,10 @@ final class SlotClaims {
     }
 
     /** Deletes the keys of these slots. The slots cannot be assigned to this node until that completes. */
-    void drop(BitSet slots, Runnable dropped) {
+    void drop(BitSet slots, boolean keepsCopy, Runnable dropped) {
         LOG.info("deleting the keys of slots that this node no longer owns slots={}", slots.cardinality());
         dropping.or(slots);
-        ports.drop(slots, () -> {
+        ports.drop(slots, keepsCopy, () -> {
             dropping.andNot(slots);
             dropped.run();
         });

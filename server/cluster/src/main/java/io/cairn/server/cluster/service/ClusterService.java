@@ -72,6 +72,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private static final long TICK_MILLIS = 100;
     private static final long DROP_PAUSE_MILLIS = 4;
     private static final long DROP_RETRY_MILLIS = 1_000;
+    private static final long COPY_RETRY_MILLIS = 10_000;
     private static final long STORAGE_RETRY_MILLIS = 1_000;
 
     /** A sick primary may itself break the link to its replica, and needs up to this many node timeouts to step down. */
@@ -548,8 +549,27 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     /** Deletes in short steps, between which role changes can run and other threads get CPU time. */
     @Override
-    public void drop(BitSet gone, Runnable dropped) {
-        drop(0, gone, dropped);
+    public void drop(BitSet gone, boolean keepsCopy, Runnable dropped) {
+        if (keepsCopy) {
+            keepCopy(0, () -> drop(0, gone, dropped));
+        } else {
+            drop(0, gone, dropped);
+        }
+    }
+
+    /** A node that has become a replica meanwhile deletes nothing, and needs no copy. */
+    private void keepCopy(long inMillis, Runnable kept) {
+        role.run(inMillis, () -> {
+            try {
+                if (engine.context().primary()) {
+                    engine.keepCopy();
+                }
+                kept.run();
+            } catch (IOException | RuntimeException e) {
+                LOG.error("cannot keep a copy of the keys of lost slots, retrying reason=\"{}\"", e.toString());
+                keepCopy(COPY_RETRY_MILLIS, kept);
+            }
+        });
     }
 
     private void drop(long inMillis, BitSet gone, Runnable dropped) {
