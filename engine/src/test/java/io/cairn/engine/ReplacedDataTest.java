@@ -207,10 +207,11 @@ class ReplacedDataTest {
                 resync(engine, WalIdentity.of(Integer.toString(i).repeat(40)), 5000, sizes[i], discarded);
                 engine.janitor().tick();
             }
-            assertEquals(List.of(50L, 3L, 4L), keysOfCopies());
-            assertEquals(3, engine.janitor().replacedData().copiesToReview());
-            engine.janitor().replacedData().free(1);
-            engine.janitor().replacedData().free(1);
+            assertEquals(List.of(2L, 50L, 3L, 4L), keysOfCopies());
+            assertEquals(4, engine.janitor().replacedData().copiesToReview());
+            for (int i = 0; i < 3; i++) {
+                engine.janitor().replacedData().free(1);
+            }
             assertEquals(List.of(50L), keysOfCopies());
         }
     }

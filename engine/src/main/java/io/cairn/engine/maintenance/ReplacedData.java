@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * The retention of replaced data: the generations in {@code replaced/} and the files in {@code cut-off/}.
  *
  * <p>Each is removed when its modification time is older than the retention, except for a file that needs a review.
- * When disk space is needed, or full resyncs have left more than {@value #MAX_COPIES} copies, the least valuable data goes
- * first: what needs no review, oldest first, then the copy with the fewest keys, and last the files that need a review.
+ * When disk space is needed, or there are more than {@value #MAX_COPIES} copies beside the newest, the least valuable data
+ * goes first: what needs no review, oldest first, then the copy with the fewest keys, and last the files that need a review.
  * A later copy therefore never displaces a fuller one that needs a review.
  *
  * <p>An operator may move or delete them at any time, so the directories are listed again for every decision. A failure
@@ -118,7 +118,12 @@ public final class ReplacedData {
         }
         List<Item> copies =
                 leastValuableFirst.stream().filter(item -> item.note() != null).toList();
-        copies.subList(0, Math.max(0, copies.size() - MAX_COPIES)).forEach(item -> remove(item, "too_many"));
+        Path newest =
+                copies.stream().map(Item::path).max(Comparator.naturalOrder()).orElse(null);
+        copies.stream()
+                .filter(item -> !item.path().equals(newest))
+                .limit(Math.max(0, copies.size() - 1 - MAX_COPIES))
+                .forEach(item -> remove(item, "too_many"));
     }
 
     private long ageMillis(Item item) {
