@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * What one node reports about its standalone group. The names of the components are the members of the JSON output.
  *
- * @param configuredAcks its own {@code min-replicas-to-ack}
+ * @param configuredAcks its own {@code min-replicas-to-ack}, or null if it has refused the login
  * @param successorIds on a primary, the order in which it would hand over
  * @param roleChanges the latest one first
  * @param passwordLocal why a new password of {@code default} would stay on this node, or null
  */
 record GroupReport(
         long members,
-        long configuredAcks,
+        @Nullable Long configuredAcks,
         List<String> successorIds,
         List<RoleChange> roleChanges,
         @Nullable String passwordLocal) {
@@ -37,7 +37,7 @@ record GroupReport(
         String successors = info.text("group_successors");
         return new GroupReport(
                 info.number("quorum_members"),
-                info.number("group_min_replicas_to_ack"),
+                info.optionalNumber("group_min_replicas_to_ack"),
                 successors.isEmpty() ? List.of() : List.of(successors.split(",", -1)),
                 changes,
                 info.values().get("group_password_local"));

@@ -67,8 +67,8 @@ record GroupStatus(
             warnings.add(warning);
         }
         answers.forEach((address, report) -> {
-            long acks = report.configuredAcks();
-            if (acks != tolerance.acks()) {
+            Long acks = report.configuredAcks();
+            if (acks != null && acks != tolerance.acks()) {
                 warnings.add(address + " has min-replicas-to-ack " + acks + " instead of " + tolerance.acks()
                         + ", and would apply that as the primary; set the same value on all nodes");
             }
