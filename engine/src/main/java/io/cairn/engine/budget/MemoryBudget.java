@@ -1,7 +1,6 @@
 package io.cairn.engine.budget;
 
 import com.sun.management.HotSpotDiagnosticMXBean;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.platform.heap.HeapLimit;
 import java.lang.management.ManagementFactory;
 

@@ -1,8 +1,8 @@
 package io.cairn.engine.directory;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.time.Clock;
 import io.cairn.wal.WalOptions;

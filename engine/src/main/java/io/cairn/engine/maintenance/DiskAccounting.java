@@ -1,5 +1,6 @@
 package io.cairn.engine.maintenance;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.ReceivedAccesses;
 import io.cairn.engine.keyspace.KeyHash;
@@ -12,7 +13,6 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;

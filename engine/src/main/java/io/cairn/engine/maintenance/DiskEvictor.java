@@ -1,5 +1,6 @@
 package io.cairn.engine.maintenance;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.ReceivedAccesses;
 import io.cairn.engine.keyspace.MetaRow;
@@ -15,7 +16,6 @@ import io.cairn.engine.keyspace.state.RowSizes;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.CorruptStoreException;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import java.util.ArrayDeque;

@@ -122,10 +122,11 @@ class ArchitectureTest {
             new Arrow("engine.rows"),
             new Arrow("engine.rows.buffer", "engine.rows"),
             new Arrow("engine.rows.bulk", "engine.rows", "engine.rows.buffer", "engine.rows.rocks"),
-            new Arrow("engine.rows.cache", "engine.rows"),
+            new Arrow("engine.rows.cache", "engine.budget", "engine.rows"),
             new Arrow("engine.rows.compaction", "engine.rows", "engine.rows.buffer", "engine.rows.rocks"),
             new Arrow(
                     "engine.rows.disk",
+                    "engine.budget",
                     "engine.rows",
                     "engine.rows.buffer",
                     "engine.rows.bulk",
@@ -199,6 +200,7 @@ class ArchitectureTest {
                     "engine.types"),
             new Arrow(
                     "engine.directory",
+                    "engine.budget",
                     "engine.entry",
                     "engine.keyspace",
                     "engine.keyspace.batch",
@@ -217,6 +219,7 @@ class ArchitectureTest {
                     "engine.types.string"),
             new Arrow(
                     "engine.maintenance",
+                    "engine.budget",
                     "engine.directory",
                     "engine.inspect",
                     "engine.keyspace",

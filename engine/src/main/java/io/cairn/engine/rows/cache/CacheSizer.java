@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.cache;
 
-import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;

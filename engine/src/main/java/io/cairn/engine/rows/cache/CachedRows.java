@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.cache;
 
-import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.budget.MemoryPool;
 import java.util.Map;
 
 /**

@@ -1,13 +1,14 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.Gaps;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.compaction.OptionTuner;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
 import io.cairn.engine.rows.rocks.CompactionPacer;
 import io.cairn.engine.rows.rocks.ManifestCopy;
@@ -22,7 +23,6 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
-import io.cairn.engine.rows.compaction.OptionTuner;
 
 /**
  * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the current value

@@ -1,8 +1,8 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;

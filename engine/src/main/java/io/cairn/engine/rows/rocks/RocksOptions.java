@@ -2,8 +2,8 @@ package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.budget.CompactionLimits;
 import io.cairn.engine.budget.MemoryBudget;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.budget.OpenFiles;
-import io.cairn.engine.rows.MemoryPool;
 import java.util.Locale;
 
 /**

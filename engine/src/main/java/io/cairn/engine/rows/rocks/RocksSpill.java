@@ -1,9 +1,9 @@
 package io.cairn.engine.rows.rocks;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowChanges;

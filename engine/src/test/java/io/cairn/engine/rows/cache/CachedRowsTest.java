@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import java.nio.ByteBuffer;

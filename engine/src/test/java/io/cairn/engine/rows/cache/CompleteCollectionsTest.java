@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotSame;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.RowRange;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.params.ParameterizedTest;

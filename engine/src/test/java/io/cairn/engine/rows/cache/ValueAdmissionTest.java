@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.BatchRows;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.SplitRow;
 import java.util.Arrays;

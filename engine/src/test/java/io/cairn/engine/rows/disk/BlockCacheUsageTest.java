@@ -3,7 +3,7 @@ package io.cairn.engine.rows.disk;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;

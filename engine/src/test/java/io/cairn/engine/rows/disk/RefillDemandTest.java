@@ -5,8 +5,8 @@ import static io.cairn.engine.rows.Family.ROWS;
 import static io.cairn.engine.rows.disk.RefillDemand.BUSY_HITS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MemoryPool;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.RowCache;
 import java.util.List;

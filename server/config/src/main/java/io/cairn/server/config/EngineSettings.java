@@ -8,7 +8,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Scrubber;
-import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.OptionString;

@@ -6,7 +6,7 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.rows.MemoryPool;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.PeriodicTask;

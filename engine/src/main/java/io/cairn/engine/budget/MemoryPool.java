@@ -1,4 +1,4 @@
-package io.cairn.engine.rows;
+package io.cairn.engine.budget;
 
 import java.util.ArrayList;
 import java.util.List;
