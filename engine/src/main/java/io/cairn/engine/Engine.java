@@ -108,7 +108,10 @@ public final class Engine implements Closeable {
         this.reopener = new StorageReopener(active, replacer, context);
         this.repair = new Repair(data, active, replacer, context, janitor.diskEvictor());
         this.storageWatch = new StorageWatch(
-                context, DiskCalls.watch(options.directory()), janitor::hasSpaceAsPrimary, CommitLog::isSyncing);
+                context,
+                DiskCalls.watch(options.directory()),
+                janitor.freeSpace()::sufficesForPrimary,
+                CommitLog::isSyncing);
         context.admission().capacity(this::capacityBytes);
     }
 
@@ -416,7 +419,7 @@ public final class Engine implements Closeable {
      */
     public SortQuota sortQuota(boolean isStored) {
         long neededBytes = isStored && keyspace().store() instanceof DiskStore disk ? disk.fileBytes() : 0;
-        return new SortQuota(() -> janitor.spareBytes() - neededBytes);
+        return new SortQuota(() -> janitor.freeSpace().spareBytes() - neededBytes);
     }
 
     /**

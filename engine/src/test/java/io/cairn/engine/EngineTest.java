@@ -396,7 +396,7 @@ class EngineTest {
             assertNull(batch.write(0, "one".getBytes(US_ASCII)));
             batch.rollback(mark);
             batch.commit();
-            assertEquals(0, engine.janitor().expiredKeys(), "it was taken back");
+            assertEquals(0, engine.janitor().expiry().expiredKeys(), "it was taken back");
             batch.begin(1_000_101);
             batch.beginUnit(true);
             assertTrue(batch.tryLock(0, "one".getBytes(US_ASCII)));
@@ -404,10 +404,10 @@ class EngineTest {
             assertNull(batch.write(0, "one".getBytes(US_ASCII)));
             batch.endUnit();
             batch.commit();
-            assertEquals(1, engine.janitor().expiredKeys());
+            assertEquals(1, engine.janitor().expiry().expiredKeys());
             clock.set(1_000_101);
             engine.janitor().tick();
-            assertEquals(2, engine.janitor().expiredKeys());
+            assertEquals(2, engine.janitor().expiry().expiredKeys());
         }
     }
 
@@ -519,10 +519,10 @@ class EngineTest {
             run(engine, 0, "SET", "later", "v", "PXAT", "9000000");
             clock.set(1_000_101);
             engine.janitor().tick();
-            assertEquals(467, engine.janitor().expiredKeys());
+            assertEquals(467, engine.janitor().expiry().expiredKeys());
             clock.set(1_000_200);
             engine.janitor().tick();
-            assertEquals(700, engine.janitor().expiredKeys());
+            assertEquals(700, engine.janitor().expiry().expiredKeys());
             assertEquals(2, engine.keyspace().state().keys(0));
             assertEquals(1, engine.keyspace().state().expires(0));
             run(engine, 0, "FLUSHALL");
@@ -531,7 +531,7 @@ class EngineTest {
             assertEquals(Map.of(), contents(engine));
             clock.set(10_000_000);
             engine.janitor().tick();
-            assertEquals(700, engine.janitor().expiredKeys(), "a flushed key's entry is dropped, not expired");
+            assertEquals(700, engine.janitor().expiry().expiredKeys(), "a flushed key's entry is dropped, not expired");
             assertNull(engine.context().writeError());
         }
     }

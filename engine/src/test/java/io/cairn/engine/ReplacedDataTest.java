@@ -187,7 +187,7 @@ class ReplacedDataTest {
             assertEquals(oldestFirst.subList(3, 5), replaced(data()));
 
             try (Engine inspecting = open(kept.get(1), true)) {
-                engine.janitor().minFreeBytes(Long.MAX_VALUE / 4);
+                engine.janitor().freeSpace().minFreeBytes(Long.MAX_VALUE / 4);
                 engine.janitor().tick();
                 assertEquals(List.of(inspecting.options().directory()), replaced(data()), "a directory in use stays");
             }

@@ -76,7 +76,7 @@ public final class Collector {
     }
 
     /** Returns the number of collections whose rows have been deleted. May be called from any thread. */
-    long collected() {
+    public long collected() {
         return collections.sum();
     }
 
@@ -84,7 +84,7 @@ public final class Collector {
      * Returns a lower bound on the collections and flushed databases that await deletion. May be called from any
      * thread.
      */
-    int uncollected() {
+    public int uncollected() {
         return marksFound;
     }
 

@@ -161,7 +161,7 @@ final class Expirer {
         return hasMore[0];
     }
 
-    /** See {@link Janitor#deleteExpired}. It uses an instance of its own, so that any thread can call it. */
+    /** See {@code ActiveExpiry.deleteExpired}. It uses an instance of its own, so that any thread can call it. */
     boolean deleteAll(long timeoutMillis) {
         Expirer own = new Expirer(context);
         long now = context.clock().wallMillis();

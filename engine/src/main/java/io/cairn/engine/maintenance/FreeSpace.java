@@ -12,11 +12,12 @@ import org.slf4j.LoggerFactory;
  * Monitors free disk space. When the disk is nearly full, writes that need space are refused. Deletions are still
  * accepted, and their space is reclaimed immediately.
  *
- * <p>The check calls only the file system, so no long-running operation can delay it.
+ * <p>The check calls only the file system, so no long-running operation can delay it. Only one thread calls
+ * {@link #check}.
  *
- * <p><i>Thread-safe.</i> Only one thread calls {@link #check}.
+ * <p><i>Thread-safe.</i>
  */
-final class FreeSpace {
+public final class FreeSpace {
     private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
 
     private final EngineContext context;
@@ -34,13 +35,13 @@ final class FreeSpace {
         this.minFreeBytes = options.minFreeBytes();
     }
 
-    /** Sets the free space below which writes are refused. */
-    void minFreeBytes(long bytes) {
+    /** Sets the free space below which writes are refused. It takes effect at the next check. */
+    public void minFreeBytes(long bytes) {
         minFreeBytes = bytes;
     }
 
     /** Returns the free space at the last check, or -1 before the first. */
-    long usableBytes() {
+    public long usableBytes() {
         return seenBytes;
     }
 
@@ -48,12 +49,12 @@ final class FreeSpace {
      * Returns the effective minimum. A primary stops first, so that a replica with a disk of the same size still has
      * space to receive its deletions.
      */
-    long minFreeBytes() {
+    public long minFreeBytes() {
         return context.primary() ? minFreeBytes : minFreeBytes / 2;
     }
 
     /** Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. */
-    long spareBytes() {
+    public long spareBytes() {
         return options.memory() && !options.log() ? Long.MAX_VALUE : usableBytes.getAsLong() - minFreeBytes();
     }
 
@@ -66,7 +67,7 @@ final class FreeSpace {
     }
 
     /** Returns whether the last check found enough space for a primary, which needs more than a replica. */
-    boolean sufficesForPrimary() {
+    public boolean sufficesForPrimary() {
         long usable = seenBytes;
         return usable < 0 || usable >= enough(minFreeBytes);
     }

@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The background tasks of an engine. Each has its own thread, so that time-critical work never waits for long-running
+ * Schedules the background tasks of an engine. Each has its own thread, so that time-critical work never waits for long-running
  * work.
  *
  * <ul>
@@ -61,6 +61,7 @@ public final class Janitor {
     private final FreeSpace space;
     private final Expirer expirer;
     private final TtlStatistics ttlStatistics;
+    private final ActiveExpiry expiry;
     private final CommittableBatch evicting;
     private final Collector collector;
     private final DroppedRows dropped;
@@ -72,7 +73,6 @@ public final class Janitor {
     private final Task watch;
     private final List<Task> all;
     private volatile LongSupplier period = () -> TICK_MILLIS;
-    private volatile boolean expires = true;
     private volatile boolean closed;
 
     public Janitor(
@@ -90,13 +90,14 @@ public final class Janitor {
         replaced = new ReplacedData(data, clock);
         expirer = new Expirer(context);
         ttlStatistics = new TtlStatistics(context);
+        expiry = new ActiveExpiry(context, expirer, ttlStatistics);
         evicting = new CommittableBatch(context, true);
         dropped = new DroppedRows(context);
         collector = new Collector(context, dropped);
         diskEvictor = new DiskEvictor(context, eviction, dropped, data, options.memoryPool());
         WalRetentionTask retention = new WalRetentionTask(active, context, options, space);
         deletions = new Task("janitor", () -> IDLE_MILLIS, context, this::deleteKeys);
-        deletions.thread.pendingWhile(() -> expires && clock.wallMillis() >= expirer.nextMillis());
+        deletions.thread.pendingWhile(() -> expiry.isEnabled() && clock.wallMillis() >= expirer.nextMillis());
         Task retaining = new Task("wal-retention", () -> IDLE_MILLIS, context, () -> retain(retention));
         retaining.thread.pendingWhile(retention::isFlushing);
         others = List.of(
@@ -115,70 +116,24 @@ public final class Janitor {
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
         all = Stream.concat(
-                        Stream.concat(Stream.of(watch, scans, checks), others.stream()), Stream.of(reviews, compactions, scrubs))
+                        Stream.concat(Stream.of(watch, scans, checks), others.stream()),
+                        Stream.of(reviews, compactions, scrubs))
                 .toList();
     }
 
-    /** Enables or disables active expiry (DEBUG SET-ACTIVE-EXPIRE). */
-    public void expires(boolean enabled) {
-        expires = enabled;
+    /** Returns the control and the statistics of expiry. */
+    public ActiveExpiry expiry() {
+        return expiry;
     }
 
-    /**
-     * Deletes all keys and fields that have expired by now, on the calling thread. A replica leaves that to its primary.
-     *
-     * @return false if the time has run out, for example because writes are paused or refused
-     */
-    public boolean deleteExpired(long timeoutMillis) {
-        return expirer.deleteAll(timeoutMillis);
+    /** Returns the garbage collector of dropped values. */
+    public Collector collector() {
+        return collector;
     }
 
-    /** Returns whether expiry lags so far that batches which add keys with a TTL must {@link #help}. */
-    public boolean isExpiryBehind() {
-        return expires && expirer.isBehind();
-    }
-
-    /**
-     * Deletes expired keys in proportion to the keys with a TTL that the batch last added. The batch must be begun and
-     * still empty, and the caller commits it.
-     */
-    public void help(CommittableBatch batch) {
-        expirer.help(batch);
-    }
-
-    /** Returns the number of keys deleted by expiry since the start. */
-    public long expiredKeys() {
-        return context.expiredKeys();
-    }
-
-    /** The part of {@link #expiredKeys()} that active expiry deleted. */
-    public long activelyExpiredKeys() {
-        return expirer.expiredKeys();
-    }
-
-    /** Returns the number of hash fields deleted by expiry since the start. */
-    public long expiredFields() {
-        return expirer.expiredFields();
-    }
-
-    /** Returns the approximate average TTL in milliseconds of a database's expiring keys, or 0 if there are none. */
-    public long averageTimeToLive(int db) {
-        return ttlStatistics.average(db, clock.wallMillis());
-    }
-
-    /** Returns a recent count of a database's hashes that have expiring fields. */
-    public long expiringHashes(int db) {
-        return ttlStatistics.hashes(db);
-    }
-
-    /** Returns the number of collections garbage-collected since the start. */
-    public long collected() {
-        return collector.collected();
-    }
-
-    /** Returns a lower bound on the collections and flushed databases that await garbage collection. */
-    public long uncollected() {
-        return collector.uncollected();
+    /** Returns the monitor of the free disk space. */
+    public FreeSpace freeSpace() {
+        return space;
     }
 
     /** Returns the enforcement of the disk store's size limit. */
@@ -194,34 +149,6 @@ public final class Janitor {
     /** Returns the retention of replaced data. */
     public ReplacedData replacedData() {
         return replaced;
-    }
-
-    /** Sets the free space required to accept writes. It takes effect at the next check. */
-    public void minFreeBytes(long bytes) {
-        space.minFreeBytes(bytes);
-    }
-
-    /**
-     * Returns the bytes that can be written before the disk is nearly full, or a negative number if it already is. May
-     * be called from any thread.
-     */
-    public long spareBytes() {
-        return space.spareBytes();
-    }
-
-    /** Returns the free disk space at the last check, or -1 before the first. */
-    public long usableBytes() {
-        return space.usableBytes();
-    }
-
-    /** Returns whether the free space at the last check would let this node accept writes as a primary. */
-    public boolean hasSpaceAsPrimary() {
-        return space.sufficesForPrimary();
-    }
-
-    /** Returns the free disk space required to accept writes. */
-    public long minFreeBytes() {
-        return space.minFreeBytes();
     }
 
     public void start() {
@@ -281,7 +208,7 @@ public final class Janitor {
         if (usage != null) {
             usage.clock().at(clock.monotonicMillis(), context.settings().usageForm());
         }
-        boolean hasMoreToExpire = runSlice(() -> expires && expirer.runOnce());
+        boolean hasMoreToExpire = runSlice(() -> expiry.isEnabled() && expirer.runOnce());
         boolean hasMoreToEvict = usage != null && runSlice(() -> evictor.runOnce(evicting));
         ttlStatistics.runOnce();
         return hasMoreToExpire || hasMoreToEvict;

@@ -144,8 +144,8 @@ class CorruptionTest {
             run(engine, "DEL", "~corrupt");
             run(engine, "FLUSHALL");
             engine.janitor().tick();
-            assertEquals(2, engine.janitor().collected());
-            assertEquals(0, engine.janitor().uncollected());
+            assertEquals(2, engine.janitor().collector().collected());
+            assertEquals(0, engine.janitor().collector().uncollected());
 
             engine.keyspace().diskStore().compactions().compactUrgently();
             run(engine, "SET", "key", "v");

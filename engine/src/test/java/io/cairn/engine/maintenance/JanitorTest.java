@@ -120,15 +120,15 @@ class JanitorTest {
 
     private void assertKeysExpireAndFreeSpaceIsWatched(Engine engine) {
         TaskScheduler scheduler = engine.context().scheduler();
-        long before = engine.janitor().expiredKeys();
+        long before = engine.janitor().expiry().expiredKeys();
         run(engine, "SET", "due", "v", "PXAT", Long.toString(clock.get() + 100));
         clock.addAndGet(200);
         scheduler.awaitIdle("janitor");
-        assertEquals(before + 1, engine.janitor().expiredKeys());
-        engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
+        assertEquals(before + 1, engine.janitor().expiry().expiredKeys());
+        engine.janitor().freeSpace().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
         scheduler.runRound("free-space");
         assertNotNull(engine.context().writeError());
-        engine.janitor().minFreeBytes(0);
+        engine.janitor().freeSpace().minFreeBytes(0);
         scheduler.runRound("free-space");
         assertNull(engine.context().writeError());
     }
@@ -151,10 +151,10 @@ class JanitorTest {
             engine.context().scheduler().awaitIdle("wal-retention");
             assertTrue(wal.start() > start);
             assertKeysExpireAndFreeSpaceIsWatched(engine);
-            assertEquals(0, engine.janitor().collected());
+            assertEquals(0, engine.janitor().collector().collected());
             openGates();
             engine.context().scheduler().awaitIdle();
-            assertEquals(1, engine.janitor().collected());
+            assertEquals(1, engine.janitor().collector().collected());
         } finally {
             openGates();
         }

@@ -76,7 +76,7 @@ class NearlyFullDiskTest {
 
             long needed = wal.end() / 2;
             Pin replica = wal.pin(needed);
-            engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
+            engine.janitor().freeSpace().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
             engine.janitor().tick();
             assertTrue(wal.start() > 0 && wal.start() <= needed, "start " + wal.start());
             replica.close();
@@ -91,14 +91,14 @@ class NearlyFullDiskTest {
         try (Engine engine = open()) {
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             run(batch, "SET", "key", "v", "PXAT", "1000100");
-            engine.janitor().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
+            engine.janitor().freeSpace().minFreeBytes(MORE_THAN_ANY_DISK_HAS);
             engine.janitor().tick();
             assertNotNull(engine.context().writeError());
             assertNull(engine.context().failure());
             clock.set(1_000_200);
             engine.janitor().tick();
-            assertEquals(1, engine.janitor().expiredKeys());
-            engine.janitor().minFreeBytes(0);
+            assertEquals(1, engine.janitor().expiry().expiredKeys());
+            engine.janitor().freeSpace().minFreeBytes(0);
             engine.janitor().tick();
             assertNull(engine.context().writeError());
         }

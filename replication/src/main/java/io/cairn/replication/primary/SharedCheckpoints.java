@@ -251,7 +251,8 @@ final class SharedCheckpoints {
     /** Leaves a margin, so that the space is freed before writes are refused. */
     private boolean isDiskShort(@Nullable ChunkPlan plan) {
         try {
-            return engine.janitor().spareBytes() <= engine.janitor().minFreeBytes() / 4
+            return engine.janitor().freeSpace().spareBytes()
+                            <= engine.janitor().freeSpace().minFreeBytes() / 4
                     || (plan != null && !plan.hasSpace());
         } catch (StorageException e) {
             LOG.warn("cannot determine the free disk space", e);

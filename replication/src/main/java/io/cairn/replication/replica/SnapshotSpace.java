@@ -39,7 +39,7 @@ final class SnapshotSpace {
     }
 
     private long spareBytes() {
-        return engine.janitor().spareBytes();
+        return engine.janitor().freeSpace().spareBytes();
     }
 
     /** Returns the spare space, after removing replaced data if that raises it above {@code wantedBytes}. */

@@ -120,7 +120,7 @@ class SharedCheckpointsTest {
     @Test
     void releasesThemWhenDiskSpaceIsLow() throws IOException {
         interrupt();
-        engine.janitor().minFreeBytes(1L << 60);
+        engine.janitor().freeSpace().minFreeBytes(1L << 60);
         assertReleased(Resync.Reason.RESUME_DISK_SPACE);
     }
 

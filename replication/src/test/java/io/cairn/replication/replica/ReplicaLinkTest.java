@@ -243,11 +243,11 @@ class ReplicaLinkTest {
         clock.addAndGet(600_000); // the primary may have less by now
         synchronize("");
         assertEquals(0, link.neededBytes());
-        engine.janitor().minFreeBytes(length);
+        engine.janitor().freeSpace().minFreeBytes(length);
         answer("+FULLRESYNC " + PRIMARY + " 5000\r\n");
         assertEquals(LinkState.CONNECT, link.state());
         assertEquals(1, link.neededBytes());
-        engine.janitor().minFreeBytes(0);
+        engine.janitor().freeSpace().minFreeBytes(0);
         synchronize("");
         String snapshot = snapshot();
         answer("+FULLRESYNC " + PRIMARY + " 5000\r\n$" + snapshot.length() + "\r\n" + snapshot);

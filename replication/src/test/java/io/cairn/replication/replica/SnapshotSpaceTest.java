@@ -29,10 +29,10 @@ class SnapshotSpaceTest {
             try (RandomAccessFile file = new RandomAccessFile(saved.toFile(), "rw")) {
                 file.setLength(TERABYTE);
             }
-            engine.janitor().minFreeBytes(0);
+            engine.janitor().freeSpace().minFreeBytes(0);
             engine.janitor().tick();
             SnapshotSpace space = new SnapshotSpace(engine);
-            long spare = engine.janitor().spareBytes();
+            long spare = engine.janitor().freeSpace().spareBytes();
 
             assertThrows(IOException.class, () -> space.require(spare + 2 * TERABYTE));
             assertTrue(Files.exists(saved));

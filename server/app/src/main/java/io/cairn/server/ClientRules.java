@@ -179,13 +179,14 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public boolean mustFreeMemory() {
-        return !loading.isInProgress() && (evictor.isExceeded() || janitor.isExpiryBehind());
+        return !loading.isInProgress()
+                && (evictor.isExceeded() || janitor.expiry().isBehind());
     }
 
     @Override
     public void freeMemory(CommittableBatch batch) {
-        if (janitor.isExpiryBehind()) {
-            janitor.help(batch);
+        if (janitor.expiry().isBehind()) {
+            janitor.expiry().help(batch);
         }
         if (evictor.isExceeded()) {
             evictor.relieve(batch);

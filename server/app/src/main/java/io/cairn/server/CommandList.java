@@ -129,7 +129,7 @@ final class CommandList {
         return new DebugCommands.Engine() {
             @Override
             public void activeExpire(boolean on) {
-                engine.janitor().expires(on);
+                engine.janitor().expiry().enable(on);
             }
 
             @Override

@@ -92,7 +92,9 @@ final class InfoSections {
                         ? configuration.text(Directives.LATENCY_PERCENTILES)
                         : ""),
                 new InfoSection("Cluster", true, this::cluster),
-                figures.keyspace(engine.janitor()::averageTimeToLive, engine.janitor()::expiringHashes),
+                figures.keyspace(
+                        engine.janitor().expiry()::averageTimeToLive,
+                        engine.janitor().expiry()::expiringHashes),
                 figures.rows(),
                 parts.search().section(),
                 new InfoSection("TLS", false, this::certificates));
@@ -155,8 +157,10 @@ final class InfoSections {
                 () -> configuration.text(Directives.MAXMEMORY_POLICY),
                 parts.scripts(),
                 fields -> diskLimit(fields)
-                        .add("lazyfree_pending_objects", engine.janitor().uncollected())
-                        .total("lazyfreed_objects", engine.janitor().collected())
+                        .add(
+                                "lazyfree_pending_objects",
+                                engine.janitor().collector().uncollected())
+                        .total("lazyfreed_objects", engine.janitor().collector().collected())
                         .add(
                                 "mem_cluster_links",
                                 busLinks().stream()
@@ -199,11 +203,13 @@ final class InfoSections {
         InfoSection expiry = new InfoSection(
                 "Expiry",
                 false,
-                fields -> fields.total("expired_keys", engine.janitor().expiredKeys())
+                fields -> fields.total("expired_keys", engine.janitor().expiry().expiredKeys())
                         .total("spilled_writes", engine.context().spilledWrites())
-                        .total("expired_keys_active", engine.janitor().activelyExpiredKeys())
-                        .total("expired_subkeys", engine.janitor().expiredFields())
-                        .total("expired_subkeys_active", engine.janitor().expiredFields())
+                        .total("expired_keys_active", engine.janitor().expiry().activelyExpiredKeys())
+                        .total("expired_subkeys", engine.janitor().expiry().expiredFields())
+                        .total(
+                                "expired_subkeys_active",
+                                engine.janitor().expiry().expiredFields())
                         .add("migrate_cached_sockets", parts.migrate().idleConnections()));
         InfoSection pubsub = new InfoSection(
                 "Pubsub",

@@ -85,7 +85,7 @@ final class RepairCommand {
 
     private void requireSpace() {
         long needed = engine.keyspace().diskStore().copyBytes();
-        if (engine.janitor().spareBytes() < needed) {
+        if (engine.janitor().freeSpace().spareBytes() < needed) {
             throw new CommandException("ERR a repair copies the data, and needs " + (needed / MIB + 1)
                     + " MB of free disk space above min-free-disk-bytes.");
         }

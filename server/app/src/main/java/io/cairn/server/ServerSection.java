@@ -161,8 +161,8 @@ final class ServerSection {
                     .add("writes_refused_reason", refusal == null ? error == null ? "" : "other" : refusal.code())
                     .add("storage_fault_millis", engine.storageWatch().faultMillis())
                     .add("storage_latency_millis", engine.storageWatch().latencyMillis())
-                    .add("disk_free_bytes", engine.janitor().usableBytes())
-                    .add("disk_least_bytes", engine.janitor().minFreeBytes())
+                    .add("disk_free_bytes", engine.janitor().freeSpace().usableBytes())
+                    .add("disk_least_bytes", engine.janitor().freeSpace().minFreeBytes())
                     .add("replaced_data_bytes", engine.janitor().replacedData().bytes())
                     .add(
                             "replaced_copies_to_review",

@@ -130,7 +130,8 @@ record Instance(Server server) implements Closeable, IntSupplier, Runnable {
     @Override
     public synchronized void run() {
         try {
-            if (!Threads.call("expiry", 0, () -> server.engine().janitor().deleteExpired(EXPIRY_TIMEOUT_MILLIS))) {
+            if (!Threads.call(
+                    "expiry", 0, () -> server.engine().janitor().expiry().deleteExpired(EXPIRY_TIMEOUT_MILLIS))) {
                 throw new IOException("writes are paused or refused, or a script is running");
             }
         } catch (IOException | StorageException e) {

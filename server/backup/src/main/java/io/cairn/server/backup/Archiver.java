@@ -371,7 +371,7 @@ final class Archiver {
                             + " log_end={} disk_spare_bytes={} reason=\"{}\"",
                     held.position(),
                     wal.end(),
-                    engine.janitor().spareBytes(),
+                    engine.janitor().freeSpace().spareBytes(),
                     failure);
         }
     }
@@ -382,7 +382,8 @@ final class Archiver {
 
     /** Whether writes will soon be refused unless old WAL is deleted. */
     private boolean isDiskShort() {
-        return engine.janitor().spareBytes() < engine.janitor().minFreeBytes() / 8;
+        return engine.janitor().freeSpace().spareBytes()
+                < engine.janitor().freeSpace().minFreeBytes() / 8;
     }
 
     /** Preserves the unarchived rest of a WAL that is about to be replaced. */

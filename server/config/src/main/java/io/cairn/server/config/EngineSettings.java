@@ -2,13 +2,13 @@ package io.cairn.server.config;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.budget.MemoryBudget;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.BloomDefaults;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.maintenance.Eviction;
 import io.cairn.engine.maintenance.Scrubber;
-import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.UsageClock;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.OptionString;
@@ -301,7 +301,8 @@ public final class EngineSettings {
                 value -> engine.janitor().replacedData().isCache(value.equals("no")));
         configuration.follow(
                 Directives.RDB_SEARCH_INDEXES, value -> engine.context().exportsIndexes(value.equals("yes")));
-        configuration.follow(Directives.MIN_FREE, value -> engine.janitor().minFreeBytes(Long.parseLong(value)));
+        configuration.follow(
+                Directives.MIN_FREE, value -> engine.janitor().freeSpace().minFreeBytes(Long.parseLong(value)));
     }
 
     /** Parses a value of {@code min-replicas-to-ack}, and refuses one that this node cannot fulfill. */

@@ -313,10 +313,10 @@ final class ReplicationInfo {
     private long absenceSeconds(Wal wal, long ageMillis) {
         long held = wal.end() - wal.start();
         long retained = configuration.number(Directives.WAL_RETENTION_BYTES);
-        long free = engine.janitor().usableBytes();
+        long free = engine.janitor().freeSpace().usableBytes();
         long room = free < 0
                 ? Long.MAX_VALUE / 2
-                : Math.max(0, free - engine.janitor().minFreeBytes());
+                : Math.max(0, free - engine.janitor().freeSpace().minFreeBytes());
         long max = Math.min(retained == 0 ? Long.MAX_VALUE : retained, held + room);
         double bytesPerSecond = held * 1000.0 / Math.max(1000, ageMillis);
         long byBytes = held == 0 ? Long.MAX_VALUE : (long) (max / bytesPerSecond);

@@ -1,12 +1,12 @@
 package io.cairn.server.search.index;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.event.KeyChange;
 import io.cairn.engine.replay.CommandExecutor;
-import io.cairn.engine.budget.MemoryPool;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.PeriodicTask;
@@ -72,7 +72,7 @@ public final class Indexes implements IndexHooks.Listener, AutoCloseable {
         pool = engine.options().rocks().pool();
         Resources resources = new Resources(
                 HeapLimit.heapBytes(),
-                engine.janitor()::spareBytes,
+                engine.janitor().freeSpace()::spareBytes,
                 engine.clock(),
                 new Semaphore(1),
                 () -> cacheBytes > 0 && cacheBytes < pool.bytes() / 2);
