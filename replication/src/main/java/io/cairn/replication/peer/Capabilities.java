@@ -10,7 +10,6 @@ public final class Capabilities {
     /** The prefix of the capability with the {@link Protocol} number. */
     public static final String PROTOCOL = "protocol=";
 
-
     /**
      * The prefix of a capability that names an additional replication id under which the replica's position is valid.
      */
