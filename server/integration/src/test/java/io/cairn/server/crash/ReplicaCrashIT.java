@@ -188,6 +188,7 @@ class ReplicaCrashIT {
     private static List<String> directives() {
         List<String> directives = new ArrayList<>(CrashedState.DIRECTIVES);
         directives.addAll(List.of("--repl-ping-replica-period", "3600"));
+        directives.addAll(List.of("--replica-protect-data", "no")); // the replica begins with another data set
         return directives;
     }
 

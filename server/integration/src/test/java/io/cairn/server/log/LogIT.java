@@ -114,7 +114,7 @@ class LogIT {
             assertLinesMatch(
                     List.of("\\{\"time\":\"[-0-9]{10}T[:.0-9]{12}Z\",\"unix_ms\":[0-9]{13},"
                             + Pattern.quote("\"offset\":23,\"db\":0,\"command\":\"SET\",\"args\":[\"user:1\","
-                                    + "\"\\u0000\\u001b\\\"\\\\\\n\\u00ff\"]}")),
+                                    + "\"\\u0000\\u001b\\\"\\\\\\u000a\\u00ff\"]}")),
                     commands(data, "--json", "--command", "set"));
             CommandRun.of("log", data, "--from-offset", 1 << 20).exited(1).assertOneLine("beyond the end");
             assertEquals(2, CommandRun.of("log", data, "--since", "soon").status());

@@ -254,8 +254,9 @@ final class BackupIT {
             Await.awaitInSync(second, client);
             Await.await("another history", () -> histories() == 2);
             ToolRun.succeed("verify", archive);
-            ToolRun.succeed("restore", archive, restored, "--before", "SET a 2");
-            ToolRun.succeed("restore", archive, directory.resolve("last"));
+            assertTrue(ToolRun.of("restore", archive, restored).messages().contains("2 unrelated data sets"));
+            ToolRun.succeed("restore", archive, restored, "--timeline", 1, "--before", "SET a 2");
+            ToolRun.succeed("restore", archive, directory.resolve("last"), "--timeline", 2);
         }
         assertKeys(restored, "a", "1", "b", null);
         assertKeys(directory.resolve("last"), "a", null, "b", "1");

@@ -162,7 +162,7 @@ final class DataSetsIT {
                     RespClient writer = empty.client()) {
                 writer.succeed("CONFIG", "SET", "port", port);
                 Await.await(
-                        "a refusal", () -> client.text("INFO", "replication").contains("empty snapshot"));
+                        "a refusal", () -> client.text("INFO", "replication").contains("snapshot that is empty"));
                 awaitArchived(client);
             }
         }
