@@ -3,6 +3,7 @@ package io.cairn.platform.text;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The marks with which editors, mostly on Windows, begin a text file.
@@ -23,13 +24,14 @@ public enum ByteOrderMark {
         this.charset = charset;
     }
 
-    /** Returns the mark with which a file begins. */
+    /** Returns the mark with which a file begins. The launcher calls it, so it must not generate a lambda's class. */
     public static ByteOrderMark of(byte[] file) {
-        return Arrays.stream(values())
-                .filter(mark ->
-                        Arrays.equals(file, 0, Math.min(file.length, mark.length()), mark.bytes, 0, mark.length()))
-                .findFirst()
-                .orElseThrow();
+        for (ByteOrderMark mark : List.of(UTF_8, UTF_16LE, UTF_16BE)) {
+            if (Arrays.equals(file, 0, Math.min(file.length, mark.length()), mark.bytes, 0, mark.length())) {
+                return mark;
+            }
+        }
+        return NONE;
     }
 
     /** Removes all marks from bytes that were decoded as ISO 8859-1. Concatenation leaves them within a file too. */
