@@ -47,7 +47,7 @@ final class CairnMetrics {
     void add(Health health, LatencyHistogram latencies, double commandSeconds) {
         add("cairn_ready", health.notReadyReasons().isEmpty() ? 1 : 0);
         Set<String> reported = new HashSet<>();
-        for (Health.Problem problem : health.problems()) {
+        for (Problems.Problem problem : health.problems()) {
             if (reported.add(problem.code())) { // several replicas can have the same problem
                 add(
                         "cairn_problem",

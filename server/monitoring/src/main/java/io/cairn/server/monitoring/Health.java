@@ -2,8 +2,8 @@ package io.cairn.server.monitoring;
 
 import io.cairn.server.info.InfoSection;
 import io.cairn.server.info.InfoValues;
+import io.cairn.server.monitoring.Problems.Problem;
 import java.util.List;
-import java.util.Locale;
 import java.util.Set;
 
 /**
@@ -44,32 +44,6 @@ record Health(List<Problem> problems, boolean toleratesFailover) {
      */
     private static final Set<String> OF_FAILOVER =
             Set.of("group_down", "link_down", "replica_not_counting", "reads_held");
-
-    /** The severity of a problem. */
-    enum Severity {
-        /** Clients get errors, or data is at risk. */
-        CRITICAL,
-        /** Errors are imminent, or performance is degraded. */
-        WARNING;
-
-        String code() {
-            return name().toLowerCase(Locale.ROOT);
-        }
-
-        /** The label for display. */
-        String word() {
-            return this == CRITICAL ? "Critical" : "Warning";
-        }
-    }
-
-    /**
-     * A detected problem.
-     *
-     * @param code the identifier for alerts, in snake case; the reason code if writes are refused
-     * @param description the problem, in one sentence
-     * @param remedy what the operator should do
-     */
-    record Problem(Severity severity, String code, String description, String remedy) {}
 
     /** The overall status as one word. */
     String word() {

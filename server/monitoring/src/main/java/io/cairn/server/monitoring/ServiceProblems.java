@@ -2,7 +2,7 @@ package io.cairn.server.monitoring;
 
 import io.cairn.platform.text.Units;
 import io.cairn.server.info.InfoValues;
-import io.cairn.server.monitoring.Health.Severity;
+import io.cairn.server.monitoring.Problems.Severity;
 import java.util.HashSet;
 import java.util.Set;
 

@@ -85,7 +85,7 @@ final class StatusPage {
             return;
         }
         page.add("<h2>Problems</h2>\n<ul id=problems>");
-        for (Health.Problem problem : health.problems()) {
+        for (Problems.Problem problem : health.problems()) {
             page.add("<li class=" + problem.severity().code() + "><strong>")
                     .text(problem.severity().word())
                     .add("</strong> ")

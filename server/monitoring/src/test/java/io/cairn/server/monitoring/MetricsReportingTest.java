@@ -170,7 +170,7 @@ class MetricsReportingTest {
     void aPrimaryWithoutItsQuorumHasAProblemButIsReady(String state, String expected) {
         Health health = Health.of(new InfoValues().add("quorum_state", state));
         assertEquals(
-                expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
+                expected, health.problems().stream().map(Problems.Problem::code).collect(Collectors.joining()));
         assertEquals(List.of(), health.notReadyReasons());
     }
 
@@ -180,7 +180,7 @@ class MetricsReportingTest {
         Health health =
                 Health.of(new InfoValues().add("storage_fault_millis", millis).add("writes_refused_reason", refusal));
         assertEquals(
-                expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
+                expected, health.problems().stream().map(Problems.Problem::code).collect(Collectors.joining()));
     }
 
     @ParameterizedTest
@@ -188,7 +188,7 @@ class MetricsReportingTest {
     void warnsOfAVerySlowVolume(long millis, String expected) {
         Health health = Health.of(new InfoValues().add("storage_latency_millis", millis));
         assertEquals(
-                expected, health.problems().stream().map(Health.Problem::code).collect(Collectors.joining()));
+                expected, health.problems().stream().map(Problems.Problem::code).collect(Collectors.joining()));
         assertEquals(List.of(), health.notReadyReasons());
     }
 
@@ -249,7 +249,7 @@ class MetricsReportingTest {
                 .add("maxclients", 10));
         assertEquals(
                 List.of("disk_nearly_full", "heap_short"),
-                health.problems().stream().map(Health.Problem::code).toList());
+                health.problems().stream().map(Problems.Problem::code).toList());
         assertEquals(
                 "Writes are rejected because the disk has only 100 MB free. There is 1 more problem.",
                 health.sentence());
@@ -283,7 +283,7 @@ class MetricsReportingTest {
         return Health.of(new InfoValues().add("archive_last_status", ofBackups).add("backup_last_status", ofBackups))
                 .problems()
                 .stream()
-                .map(Health.Problem::code)
+                .map(Problems.Problem::code)
                 .toList();
     }
 }

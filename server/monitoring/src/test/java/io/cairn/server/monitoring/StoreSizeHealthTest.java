@@ -18,7 +18,7 @@ class StoreSizeHealthTest {
 
     @Test
     void aRestartHelpsIfThePoolHasCapacity() {
-        Health.Problem problem = withFilters(120).problems().get(0);
+        Problems.Problem problem = withFilters(120).problems().get(0);
         assertEquals("filters_exceed_cache", problem.code());
         assertEquals("Restart the server, which enlarges the block cache.", problem.remedy());
     }
