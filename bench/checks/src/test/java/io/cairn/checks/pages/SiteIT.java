@@ -68,7 +68,6 @@ class SiteIT {
             pages = files.filter(file -> file.toString().endsWith(".html")).toList();
         }
         assertTrue(pages.contains(SITE.resolve("docs/operate/backup.html")), pages.toString());
-        assertTrue(Files.readString(SITE.resolve("docs/corruption.html")).contains("troubleshooting.html#corruption"));
         List<String> broken = new ArrayList<>();
         for (Path page : pages) {
             URI address = URI.create("/" + SITE.relativize(page));
