@@ -167,10 +167,12 @@ final class LinkConnection {
 
     /**
      * What a rollback or a full resync from the primary would discard. The failover protocol vouches for a primary of this
-     * node's group, and a working primary that this node has just left still has its own data set.
+     * node's group. A cluster moves replicas between working shards as a matter of routine, and those keep their data.
      */
     Discarded discarded() {
-        boolean hasMoved = former.wasConnected() && DataSetId.areUnrelated(engine.dataSet(), primary.dataSet());
+        boolean hasMoved = former.wasConnected()
+                && engine.keyspace().state().hasSlots()
+                && DataSetId.areUnrelated(engine.dataSet(), primary.dataSet());
         return hasMoved || quorum.isSuccessor() ? Discarded.UNACKNOWLEDGED : Discarded.MAYBE_ACKNOWLEDGED;
     }
 }

@@ -190,13 +190,25 @@ class EmptiedPrimaryIT {
     }
 
     @Test
-    void replicaThatLeavesAWorkingPrimaryKeepsACopyWithoutAProblem() throws IOException {
+    void replicaThatIsSentToAnotherDataSetReportsItsCopy() throws IOException {
         Node replica = attach(cairn(), cairn());
         Node other = cairn().start();
         replica.follow(other);
         replica.awaitInfo("master_link_status:up", "data_set_id:" + other.field("data_set_id"));
+        assertTrue(replica.text("INFO", "health").contains("code=data_replaced"));
+    }
+
+    @Test
+    void replicaThatMovesBetweenWorkingShardsKeepsACopyWithoutAProblem() throws IOException {
+        NodeGroup nodes = testbed.startClusterNodes(3);
+        Cluster.create(nodes, 2);
+        Node replica = nodes.get(2);
+        nodes.get(0).text("SET", "b", "1");
+        replica.awaitReply("1", "DBSIZE");
+        replica.text("CLUSTER", "REPLICATE", nodes.get(1).id());
+        replica.awaitInfo("master_link_status:up", "data_set_id:" + nodes.get(1).field("data_set_id"));
         assertEquals(1, copies(replica).size());
-        assertFalse(replica.text("INFO", "health").contains("problem"));
+        assertFalse(replica.text("INFO", "health").contains("data_replaced"));
     }
 
     @Test
