@@ -54,6 +54,7 @@
     <jcstress.version>0.16</jcstress.version>
     <jedis.version>8.0.2</jedis.version>
     <jmh.version>1.37</jmh.version>
+    <jna.version>5.19.1</jna.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <lettuce.version>7.7.0.RELEASE</lettuce.version>
@@ -70,6 +71,7 @@
     <redisson.version>4.7.0</redisson.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <zstd-jni.version>1.5.7-28</zstd-jni.version>
 
     <!-- bin/cairn-test runs the lints in another build directory, at the same time as the tests. -->
     <cairn.build>target</cairn.build>
@@ -99,7 +101,7 @@
       instead.
     -->
     <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
-    <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -XX:CompileCommand=quiet -XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/jdk.internal.module=ALL-UNNAMED ${cairn.test.jdk}</cairn.test.jit.production>
+    <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -XX:CompileCommand=quiet -XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 -Djna.nosys=false -Djna.nounpack=true --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/jdk.internal.module=ALL-UNNAMED ${cairn.test.jdk}</cairn.test.jit.production>
     <cairn.test.options>${cairn.test.jdk} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</cairn.test.options>
     <!-- JUnit tag expressions that select the unit and the integration tests. -->
     <cairn.test.unit>any() | none()</cairn.test.unit>
@@ -342,6 +344,16 @@
         <version>${lz4.version}</version>
       </dependency>
       <dependency>
+        <groupId>com.github.luben</groupId>
+        <artifactId>zstd-jni</artifactId>
+        <version>${zstd-jni.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>net.java.dev.jna</groupId>
+        <artifactId>jna</artifactId>
+        <version>${jna.version}</version>
+      </dependency>
+      <dependency>
         <groupId>org.slf4j</groupId>
         <artifactId>slf4j-api</artifactId>
         <version>${slf4j.version}</version>
@@ -565,6 +577,8 @@
                   <exclude>**/*.jnilib</exclude>
                   <exclude>**/*-musl.so</exclude>
                   <exclude>%regex[.*(linux32|i386|ppc64le|riscv64|s390x).*[.]so]</exclude>
+                  <exclude>%regex[(?!com/sun/jna/linux-(x86-64|aarch64)/).*/libjnidispatch[.].*]</exclude>
+                  <exclude>%regex[(?!linux/(amd64|aarch64)/).*/libzstd-jni.*]</exclude>
                   <!-- These would overwrite each other. server/app collects them in META-INF/licenses. -->
                   <exclude>META-INF/LICENSE.*</exclude>
                   <exclude>META-INF/NOTICE.*</exclude>
@@ -594,6 +608,15 @@
                 <excludes>
                   <exclude>META-INF/LICENSE</exclude>
                   <exclude>META-INF/NOTICE</exclude>
+                </excludes>
+              </filter>
+              <!-- These offer a choice of licences, which the notice in server/app makes. -->
+              <filter>
+                <artifact>net.java.dev.jna:*</artifact>
+                <excludes>
+                  <exclude>META-INF/LICENSE</exclude>
+                  <exclude>META-INF/AL2.0</exclude>
+                  <exclude>META-INF/LGPL2.1</exclude>
                 </excludes>
               </filter>
               <!-- Search uses only the Snowball stemmers of this library. -->

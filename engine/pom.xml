@@ -16,6 +16,9 @@
 
   <properties>
     <cairn.rocksdb.libraries>librocksdbjni-linux64.so,librocksdbjni-linux-aarch64.so</cairn.rocksdb.libraries>
+    <!-- These have the same file name on every architecture, so only one of each can be unpacked. -->
+    <cairn.jna.library>com/sun/jna/linux-x86-64/*</cairn.jna.library>
+    <cairn.zstd.library>linux/amd64/*</cairn.zstd.library>
   </properties>
 
   <dependencies>
@@ -30,6 +33,18 @@
     <dependency>
       <groupId>at.yawk.lz4</groupId>
       <artifactId>lz4-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.dynatrace.hash4j</groupId>
+      <artifactId>hash4j</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>net.java.dev.jna</groupId>
+      <artifactId>jna</artifactId>
     </dependency>
     <dependency>
       <groupId>tools.jackson.core</groupId>
@@ -64,7 +79,7 @@
   <build>
     <plugins>
       <!--
-        Unpack RocksDB's native library once. Otherwise every JVM unpacks 17 MB into /tmp, and leaves it there if it is
+        Unpack the native libraries once. Otherwise every JVM unpacks 17 MB into /tmp, and leaves it there if it is
         killed.
       -->
       <plugin>
@@ -83,6 +98,22 @@
                   <groupId>org.rocksdb</groupId>
                   <artifactId>rocksdbjni</artifactId>
                   <includes>${cairn.rocksdb.libraries}</includes>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>net.java.dev.jna</groupId>
+                  <artifactId>jna</artifactId>
+                  <includes>${cairn.jna.library}</includes>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
+                <artifactItem>
+                  <groupId>com.github.luben</groupId>
+                  <artifactId>zstd-jni</artifactId>
+                  <includes>${cairn.zstd.library}</includes>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
                 </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/native</outputDirectory>
@@ -106,6 +137,19 @@
   </build>
 
   <profiles>
+    <profile>
+      <id>arm64</id>
+      <activation>
+        <os>
+          <arch>aarch64</arch>
+        </os>
+      </activation>
+      <properties>
+        <cairn.jna.library>com/sun/jna/linux-aarch64/*</cairn.jna.library>
+        <cairn.zstd.library>linux/aarch64/*</cairn.zstd.library>
+      </properties>
+    </profile>
+
     <!-- The executable jar has libraries only for Linux, so the launcher of a checkout loads these on macOS. -->
     <profile>
       <id>macos</id>

@@ -10,9 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads the server together with its own RocksDB, LZ4 and Lucene, so that the host can use other versions of them, as
- * Kafka does. Classes that are bound or loaded by name cannot be relocated, so the jar has these libraries under {@value
- * #LIBRARIES}, where no other class loader looks. All other classes, such as those of SLF4J, are the host's.
+ * Loads the server together with its own RocksDB, LZ4, Zstandard, JNA and Lucene, so that the host can use other
+ * versions of them, as Kafka does. Classes that are bound or loaded by name cannot be relocated, so the jar has these
+ * libraries under {@value #LIBRARIES}, where no other class loader looks. All other classes, such as those of SLF4J,
+ * are the host's.
  *
  * <p>The host's loader is not the parent, because Lucene would then find the services of a Lucene on the module path.
  *
@@ -21,8 +22,13 @@ import org.jspecify.annotations.Nullable;
 final class PrivateLoader extends ClassLoader {
     private static final String LIBRARIES = "io/cairn/internal/libraries/";
     private static final List<String> SERVER = List.of("io.cairn.embedded.Instance", "io.cairn.internal.");
-    private static final List<String> LIBRARY_PACKAGES =
-            List.of("org.rocksdb.", "net.jpountz.", "org.apache.lucene.", "org.tartarus.");
+    private static final List<String> LIBRARY_PACKAGES = List.of(
+            "org.rocksdb.",
+            "net.jpountz.",
+            "com.github.luben.zstd.",
+            "com.sun.jna.",
+            "org.apache.lucene.",
+            "org.tartarus.");
     private static final String LUCENE_SERVICES = "META-INF/services/org.apache.lucene.";
     private static final int OLDEST_JAVA = 17;
 

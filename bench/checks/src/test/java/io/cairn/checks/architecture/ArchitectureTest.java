@@ -54,7 +54,14 @@ class ArchitectureTest {
     private enum Module {
         PLATFORM(),
         WAL("net.jpountz.."),
-        ENGINE("org.rocksdb..", "net.jpountz..", "tools.jackson.core..", "com.sun.management.."),
+        ENGINE(
+                "org.rocksdb..",
+                "net.jpountz..",
+                "com.github.luben.zstd..",
+                "com.dynatrace.hash4j..",
+                "com.sun.jna..",
+                "tools.jackson.core..",
+                "com.sun.management.."),
         SNAPSHOT("net.jpountz.."),
         REPLICATION("net.jpountz.."),
         SERVER(

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.github.luben.zstd.util.ZstdVersion;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -190,13 +191,17 @@ class PackagedJarIT {
                         "librocksdbjni-linux-aarch64.so",
                         "net/jpountz/util/linux/amd64/liblz4-java.so",
                         "net/jpountz/util/linux/aarch64/liblz4-java.so",
+                        "com/sun/jna/linux-x86-64/libjnidispatch.so",
+                        "com/sun/jna/linux-aarch64/libjnidispatch.so",
+                        "linux/amd64/libzstd-jni-" + ZstdVersion.VERSION + ".so",
+                        "linux/aarch64/libzstd-jni-" + ZstdVersion.VERSION + ".so",
                         "META-INF/native/libnetty_tcnative_linux_x86_64.so",
                         "META-INF/native/libnetty_tcnative_linux_aarch_64.so",
                         "META-INF/native/libnetty_transport_native_epoll_x86_64.so",
                         "META-INF/native/libnetty_transport_native_epoll_aarch_64.so",
                         "META-INF/native/libnetty_transport_native_io_uring42_x86_64.so",
                         "META-INF/native/libnetty_transport_native_io_uring42_aarch_64.so"),
-                entries("(.*\\.(so|dll|dylib|jnilib))"));
+                entries("(.*\\.(a|so|dll|dylib|jnilib))"));
     }
 
     /** A new library fails this test until its licence has been reviewed; CONTRIBUTING.md has the steps. */
