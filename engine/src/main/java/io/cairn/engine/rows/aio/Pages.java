@@ -1,0 +1,46 @@
+package io.cairn.engine.rows.aio;
+
+import com.sun.jna.Pointer;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+
+/**
+ * Anonymous memory that is aligned to a page, and takes no physical memory until it is written. Unlike a direct buffer,
+ * it can be returned to the system at once, even while other threads read it.
+ *
+ * <p><i>Thread-safe.</i> No thread may access it after {@link #close}.
+ */
+public final class Pages implements AutoCloseable {
+    private static final int READ_AND_WRITE = 3;
+    private static final int PRIVATE_AND_ANONYMOUS = 0x22;
+    private static final int MADV_DONTNEED = 4;
+
+    private final long address;
+    private final ByteBuffer buffer;
+
+    /** Maps memory that reads as zeros. */
+    public Pages(int bytes) throws IOException {
+        address = SystemCall.MMAP.checked(0, bytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1);
+        buffer = new Pointer(address).getByteBuffer(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    long address() {
+        return address;
+    }
+
+    /** A little-endian view, for absolute access only. */
+    public ByteBuffer buffer() {
+        return buffer;
+    }
+
+    /** Frees the physical memory. The content becomes zeros. */
+    public void discard() {
+        SystemCall.MADVISE.call(address, buffer.capacity(), MADV_DONTNEED, 0, 0);
+    }
+
+    @Override
+    public void close() {
+        SystemCall.MUNMAP.call(address, buffer.capacity(), 0, 0, 0);
+    }
+}
