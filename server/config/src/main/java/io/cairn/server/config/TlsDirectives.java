@@ -42,6 +42,9 @@ public final class TlsDirectives {
     public static final Directive CHECK_HOST = SECTION.directive(Kind.YES_NO, "tls-check-hostname", "no")
             .doc(
                     "Whether outgoing connections (to the primary, to other nodes, from MIGRATE) verify that the certificate matches the host name or address.");
+    public static final Directive EXPECTED_PEER_NAME = SECTION.directive(Kind.TEXT, "tls-expected-peer-name", "")
+            .doc(
+                    "Names in quotes and separated by spaces, one of which the certificate of another server must have: on the cluster bus in both directions, and on other outgoing connections. They replace the check of the host name. Empty for any name.");
     public static final Directive AUTH_CLIENTS = SECTION.directive(Kind.CHOICE, "tls-auth-clients", "yes")
             .choices("no", "yes", "optional")
             .doc(

@@ -15,7 +15,7 @@ import org.bouncycastle.asn1.x500.style.BCStyle;
 import org.bouncycastle.asn1.x509.GeneralName;
 
 /**
- * The names in a client certificate that {@code tls-auth-clients-user} maps to an ACL user.
+ * The names in a certificate: those that {@code tls-auth-clients-user} maps to an ACL user, and its host names.
  *
  * <p><i>Immutable.</i>
  */
@@ -27,20 +27,29 @@ final class CertificateNames {
         try {
             X509Certificate certificate = Certificates.parse(session.getPeerCertificates()[0].getEncoded());
             if (areUris) {
-                return uris(certificate);
+                return alternatives(certificate, GeneralName.uniformResourceIdentifier);
             }
-            X500Name subject =
-                    X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded());
-            return attributes(subject, BCStyle.CN).stream().limit(1).toList();
+            return commonNames(certificate).stream().limit(1).toList();
         } catch (SSLPeerUnverifiedException | CertificateException e) {
             return List.of();
         }
     }
 
-    private static List<String> uris(X509Certificate certificate) throws CertificateException {
+    /** The DNS subject alternative names, or the common names if there are none. */
+    static List<String> hosts(X509Certificate certificate) throws CertificateException {
+        List<String> names = alternatives(certificate, GeneralName.dNSName);
+        return names.isEmpty() ? commonNames(certificate) : names;
+    }
+
+    private static List<String> commonNames(X509Certificate certificate) {
+        return attributes(
+                X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()), BCStyle.CN);
+    }
+
+    private static List<String> alternatives(X509Certificate certificate, int type) throws CertificateException {
         Collection<List<?>> names = certificate.getSubjectAlternativeNames();
         return Objects.requireNonNullElse(names, List.<List<?>>of()).stream()
-                .filter(name -> Objects.equals(name.get(0), GeneralName.uniformResourceIdentifier))
+                .filter(name -> Objects.equals(name.get(0), type))
                 .map(name -> String.valueOf(name.get(1)))
                 .toList();
     }

@@ -98,7 +98,7 @@ final class Contexts {
         outgoing = protocols
                 .supportedBy(chosen)
                 .applyTo(chosen.client(client))
-                .trustManager(verifier)
+                .trustManager(verifier.expecting(ExpectedNames.read(configuration)))
                 .endpointIdentificationAlgorithm(configuration.isYes(TlsDirectives.CHECK_HOST) ? "HTTPS" : null)
                 .build();
         if (!OpenSsl.isAvailable()) {

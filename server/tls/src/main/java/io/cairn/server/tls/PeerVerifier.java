@@ -24,9 +24,20 @@ final class PeerVerifier extends X509ExtendedTrustManager {
     private static final int MAX_ADVERTISED_CAS = 100;
 
     private final ChainValidator validator;
+    private final ExpectedNames expected;
 
     PeerVerifier(TrustStore trust, SecurityLevel securityLevel) {
-        validator = new ChainValidator(trust, securityLevel);
+        this(new ChainValidator(trust, securityLevel), ExpectedNames.ANY);
+    }
+
+    private PeerVerifier(ChainValidator validator, ExpectedNames expected) {
+        this.validator = validator;
+        this.expected = expected;
+    }
+
+    /** Returns a verifier that also requires one of these names. They take the place of the host name. */
+    PeerVerifier expecting(ExpectedNames names) {
+        return new PeerVerifier(validator, names);
     }
 
     /**
@@ -45,6 +56,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         } catch (RuntimeException e) { // Bouncy Castle reports malformed ASN.1 with several unchecked exceptions
             throw new RejectedCertificateException(presented.get(0), "the chain is malformed: " + e.getMessage(), e);
         }
+        expected.check(presented.get(0));
         return presented.get(0);
     }
 
@@ -70,7 +82,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
             throws CertificateException {
         X509Certificate leaf = validate(chain, Purpose.SERVER);
         String identification = engine.getSSLParameters().getEndpointIdentificationAlgorithm();
-        if (identification != null && !identification.isEmpty()) {
+        if (!expected.areSet() && identification != null && !identification.isEmpty()) {
             verifyHostName(leaf, authType, engine);
         }
     }

@@ -44,6 +44,7 @@ final class ServerContexts {
             default -> ClientAuth.REQUIRE;
         };
         forClients = build(builder.clientAuth(clientAuth), configuration);
+        builder.trustManager(trust.expecting(ExpectedNames.read(configuration)));
         forNodes = build(builder.clientAuth(ClientAuth.REQUIRE), configuration);
         suiteIds = protocols.suites().stream()
                 .filter(suite -> suite.isUsableWith(credentials.certificate().getPublicKey()))

@@ -291,6 +291,46 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
+    void requiresAnExpectedNameOfServersAndNodesButNotOfClients(String provider) throws Exception {
+        authority.write(
+                directory,
+                "node",
+                authority.issue("node", Duration.ofDays(-1), Duration.ofDays(1), "*.nodes.example", null));
+        Contexts node = contexts(
+                "node",
+                provider,
+                "--tls-check-hostname",
+                "yes",
+                "--tls-expected-peer-name",
+                "client one.nodes.example");
+        // Its common name is expected, but counts only without a DNS name.
+        Contexts other = contexts("client", provider);
+        String reason = "its names [localhost] match no name in tls-expected-peer-name";
+
+        Outcome betweenNodes = shakeHands(serverEngine(node, true), clientEngine(node));
+        assertEquals(null, betweenNodes.ofServer());
+        assertEquals(null, betweenNodes.ofClient());
+        assertRefused(shakeHands(serverEngine(node, true), clientEngine(other)), reason);
+        assertTrue(String.valueOf(shakeHands(other, node).ofClient()).contains(reason));
+        assertEquals(null, shakeHands(node, other).ofServer());
+    }
+
+    private static SSLEngine clientEngine(Contexts contexts) {
+        return contexts.newClientEngine(UnpooledByteBufAllocator.DEFAULT, "127.0.0.1", 6379);
+    }
+
+    @Test
+    void aWildcardMatchesOneWholeLabel() {
+        assertTrue(ExpectedNames.matches("*.Nodes.example", "one.nodes.example"));
+        assertFalse(ExpectedNames.matches("*.nodes.example", "nodes.example"));
+        assertFalse(ExpectedNames.matches("*.nodes.example", "two.one.nodes.example"));
+        assertFalse(ExpectedNames.matches("o*.nodes.example", "one.nodes.example"));
+        assertFalse(ExpectedNames.matches("*.example", "nodes.example"));
+        assertRefusal("tls-expected-peer-name needs at least one name", "--tls-expected-peer-name", " ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {AUTO, JDK})
     void usesTheConfiguredVersionsAndCiphers(String provider) throws Exception {
         Contexts server = contexts(
                 "server", provider, "--tls-protocols", "TLSv1.2", "--tls-ciphers", "ECDHE-ECDSA-AES256-GCM-SHA384");
