@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Measures the lookups and seeks of a store that may wait for the disk, and derives how many should be in flight.
  *
  * <p>RocksDB does not report whether a lookup was answered from a cache. One that takes at least 50 µs counts as a
- * <em>disk read</em>, however many blocks it needs.
+ * <em>disk read</em>, however many blocks it needs. The point reader reports each block through {@link QueuedReads}.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -26,7 +26,7 @@ public final class DiskReads {
     public static final int MAX_CONCURRENCY =
             (int) Math.min(128, HeapLimit.UNRESERVED_READS.bytes() / LargeRows.THRESHOLD_BYTES);
 
-    private static final long MIN_DISK_NANOS = 50_000;
+    static final long MIN_DISK_NANOS = 50_000;
     private static final long SLOW_NANOS = 500_000;
 
     /** Faster reads may come from a cache, and say nothing about a volume that is very slow. */
@@ -87,6 +87,12 @@ public final class DiskReads {
             return nanos + awaitedNanos;
         }
 
+        /** Records reads that the point reader has made in place of this thread, which has waited for them. */
+        public void delegated(long reads, long blockedNanos) {
+            count += reads;
+            nanos += reads == 0 ? 0 : blockedNanos;
+        }
+
         /** Records a wait for disk reads that {@link #count} does not include. */
         public void awaited(long reads, long blockedNanos) {
             awaitedCount += reads;
@@ -98,6 +104,7 @@ public final class DiskReads {
     private final CallLatency latency = new CallLatency();
     private final LongAdder inFlight = new LongAdder();
     private final LongAdder backgroundLookups = new LongAdder();
+    private final LongAdder bypassingLookups = new LongAdder();
     private final LongAdder count = new LongAdder();
     private final LongAdder nanos = new LongAdder();
 
@@ -139,6 +146,40 @@ public final class DiskReads {
         return backgroundLookups.sum();
     }
 
+    /** Counts lookups of the calling thread that RocksDB does not see, unless they are in the background. */
+    public void bypassing(int lookups) {
+        if (!ofThread().isInBackground) {
+            bypassingLookups.add(lookups);
+        }
+    }
+
+    /** The number of such lookups so far. */
+    public long bypassingLookups() {
+        return bypassingLookups.sum();
+    }
+
+    void beginQueued() {
+        inFlight.increment();
+        Consumer<ReadMode> hook = faults;
+        if (hook != null) {
+            hook.accept(ReadMode.PREFETCH);
+        }
+    }
+
+    void endQueued(long begunNanos, long endedNanos) {
+        inFlight.decrement();
+        count.increment();
+        nanos.add(endedNanos - begunNanos);
+        returned(begunNanos, endedNanos);
+    }
+
+    private void returned(long begunNanos, long endedNanos) {
+        if (endedNanos - begunNanos >= MIN_UNCACHED_NANOS) {
+            latency.record(begunNanos, endedNanos);
+            readFaults.returned(endedNanos);
+        }
+    }
+
     /** Begins a read, and returns the value to pass to {@link #end}. */
     public long begin(ReadMode mode) {
         long begunNanos = 0;
@@ -147,7 +188,9 @@ public final class DiskReads {
             backgroundLookups.increment();
         }
         if (mode.mayWait()) {
-            own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 && claimSample() ? RunQueue.waitedNanos() : -1;
+            own.queuedNanos = own.lookups++ % SAMPLE_INTERVAL == 0 && claimSample(Stopwatch.nanos())
+                    ? RunQueue.waitedNanos()
+                    : -1;
             begunNanos = Stopwatch.nanos();
             own.reader.begin(readFaults, begunNanos);
         }
@@ -161,8 +204,7 @@ public final class DiskReads {
         return begunNanos;
     }
 
-    private boolean claimSample() {
-        long nowNanos = Stopwatch.nanos();
+    boolean claimSample(long nowNanos) {
         boolean isDue = nowNanos - nextSampleNanos >= 0;
         if (isDue) {
             nextSampleNanos = nowNanos + MIN_SAMPLE_GAP_NANOS;
@@ -216,10 +258,7 @@ public final class DiskReads {
             own.reader.end();
             long queuedBefore = own.queuedNanos;
             record(tookNanos);
-            if (tookNanos >= MIN_UNCACHED_NANOS) {
-                latency.record(begunNanos, begunNanos + tookNanos);
-                readFaults.returned(begunNanos + tookNanos);
-            }
+            returned(begunNanos, begunNanos + tookNanos);
             if (queuedBefore >= 0 && tookNanos >= MIN_DISK_NANOS) {
                 sample(tookNanos - (RunQueue.waitedNanos() - queuedBefore));
             }

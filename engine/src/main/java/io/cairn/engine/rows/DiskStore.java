@@ -2,6 +2,7 @@ package io.cairn.engine.rows;
 
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,19 @@ public interface DiskStore extends RowStore {
 
     /** Whether the key is known to be absent, or is cached as far as it is wanted and has no rows of its own. */
     boolean isInMemory(WantedKey key);
+
+    /** Like {@link #isInMemory}, but also true for a key that the write buffer probably has. */
+    boolean isProbablyInMemory(WantedKey key);
+
+    /**
+     * Like {@link #load}, but uses only the point reader, and does not block. It returns null if it has started nothing.
+     * The result is completed on a thread that must not block.
+     */
+    @Nullable
+    CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys);
+
+    /** Whether the point reader runs, or why not. */
+    PointReaderState pointReaderState();
 
     /** Loads a key into the row cache, or returns false if that may need the disk. */
     boolean loadWithoutWaiting(WantedKey key);
@@ -81,7 +95,7 @@ public interface DiskStore extends RowStore {
     void commit(Spill spill, RowBatch batch, Runnable commit);
 
     /**
-     * Compares the size of the store with its caches, and saves the list of hot rows if that is due at this monotonic time.
+     * Compares the size of the store with its caches, maintains the point reader, and saves the list of hot rows if that is due at this monotonic time.
      * One thread calls this about once per second.
      */
     void reviewCaches(long nowMillis);

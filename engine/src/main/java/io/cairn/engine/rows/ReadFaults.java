@@ -34,7 +34,9 @@ public final class ReadFaults {
 
     /** The read that one thread has in progress. */
     static final class Reader {
-        private final long threadId = Thread.currentThread().getId();
+        private static final long NO_THREAD = -1;
+
+        private final long threadId;
         private volatile @Nullable ReadFaults store;
         private volatile long begunNanos;
         private long examinedRead; // the start of the read that the next two fields describe; all guarded by this
@@ -42,6 +44,16 @@ public final class ReadFaults {
         private long examinedCpuNanos;
 
         Reader() {
+            this(Thread.currentThread().getId());
+        }
+
+        /** The oldest of several reads, whose thread does other work meanwhile. */
+        static Reader asynchronous() {
+            return new Reader(NO_THREAD);
+        }
+
+        private Reader(long threadId) {
+            this.threadId = threadId;
             synchronized (READERS) {
                 READERS.add(this);
             }
@@ -63,7 +75,9 @@ public final class ReadFaults {
                 return 0;
             }
             ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-            long cpuNanos = threads.isThreadCpuTimeSupported() ? threads.getThreadCpuTime(threadId) : 0;
+            long cpuNanos = threadId != NO_THREAD && threads.isThreadCpuTimeSupported()
+                    ? threads.getThreadCpuTime(threadId)
+                    : 0;
             if (examinedRead != begun) {
                 examinedRead = begun;
                 examinedNanos = nowNanos;

@@ -33,6 +33,14 @@ public enum Switch {
     VALUE_SCAN_BYTES("cairn.value.scan.bytes", 8 << 10),
     /** A read begins with the value row while this percentage of similar keys has one. */
     VALUE_FIRST_PERCENT("cairn.value.first.percent", 85),
+    /** When the point reader runs: with 0 never, with 1 in a store that exceeds the memory, with 2 always. */
+    POINT_READS("cairn.point.reads", 1),
+    /** The most memory for its blocks. */
+    POINT_CACHE_BYTES("cairn.point.cache.bytes", Long.MAX_VALUE),
+    /** The most files that it keeps open. */
+    POINT_OPEN_FILES("cairn.point.open.files", Integer.MAX_VALUE),
+    /** Whether each of its answers is compared with that of RocksDB. */
+    POINT_VERIFY("cairn.point.verify", 0),
     /** Whether flushed files have unpartitioned filters and indexes. */
     WHOLE_FILTERS("cairn.whole.filters", 1),
     /** Small files are merged within level 0 if the level below has this size. A smaller one costs little to rewrite. */

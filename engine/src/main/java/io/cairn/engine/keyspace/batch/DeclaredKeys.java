@@ -3,9 +3,13 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.DiskWait;
+import io.cairn.engine.rows.LoadedKeys;
 import io.cairn.engine.rows.WantedKey;
+import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Loads the keys that some commands declare, without running the commands. Only those whose keys turn out to have rows of
@@ -39,6 +43,38 @@ public final class DeclaredKeys {
     /** The number of added keys that need a lookup. */
     public int coldCount() {
         return cold.size();
+    }
+
+    /**
+     * Passes the keys to the point reader, or returns null if that does not take any. The result is completed on a thread
+     * that must not block. The wait is divided as in a {@link SharedWait}.
+     */
+    public @Nullable CompletableFuture<?> startLoad() {
+        long begunNanos = Stopwatch.nanos();
+        CompletableFuture<LoadedKeys> started = cold.isEmpty() ? null : store.startLoad(cold);
+        return started == null
+                ? null
+                : started.thenAccept(loaded -> {
+                    long chargedNanos = begunNanos;
+                    for (int i = 0; i < owners.size(); i++) {
+                        chargedNanos =
+                                SharedWait.charge(owners.get(i), loaded.reads(i), loaded.endedNanos(i), chargedNanos);
+                    }
+                });
+    }
+
+    /** Waits for {@link #startLoad}, and leaves only the keys that are still cold to the other methods. */
+    public void loadInBatch() {
+        CompletableFuture<?> started = startLoad();
+        if (started != null) {
+            started.join();
+            for (int i = cold.size() - 1; i >= 0; i--) {
+                if (!store.isCold(cold.get(i))) {
+                    cold.remove(i);
+                    owners.remove(i);
+                }
+            }
+        }
     }
 
     /**
@@ -76,5 +112,10 @@ public final class DeclaredKeys {
     /** Whether memory has all that a command can need of this key. */
     public boolean isInMemory(WantedKey key) {
         return store.isInMemory(key);
+    }
+
+    /** Like {@link #isInMemory}, but it can err for a key that has been written recently. */
+    public boolean isProbablyInMemory(WantedKey key) {
+        return store.isProbablyInMemory(key);
     }
 }

@@ -3,7 +3,9 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.DiskWait;
+import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.SplitRow;
@@ -45,6 +47,12 @@ public final class RowPrefetcher {
     /** Whether the current store reads from a disk. Otherwise there is nothing to prefetch. */
     public boolean hasDisk() {
         return context.keyspace().readPool() != null;
+    }
+
+    /** Whether the current store loads keys with its point reader. */
+    public boolean hasPointReader() {
+        return context.keyspace().store() instanceof DiskStore disk
+                && disk.pointReaderState() == PointReaderState.RUNNING;
     }
 
     /** The number of threads that a pool may use for disk reads now. */

@@ -53,11 +53,14 @@ final class SharedWait {
         long chargedNanos = Stopwatch.nanos();
         inParallel.accept(List.copyOf(parts));
         for (Part part : parts) {
-            if (part.measured.reads() > 0) {
-                long nanos = Math.max(0, part.endedNanos - chargedNanos);
-                part.owner.add(part.measured.reads(), nanos);
-                chargedNanos += nanos;
-            }
+            chargedNanos = charge(part.owner, part.measured.reads(), part.endedNanos, chargedNanos);
         }
+    }
+
+    /** Charges the next command for reads that have ended at a time, and returns up to when commands have been charged. */
+    static long charge(DiskWait owner, long reads, long endedNanos, long chargedNanos) {
+        long nanos = reads == 0 ? 0 : Math.max(0, endedNanos - chargedNanos);
+        owner.add(reads, nanos);
+        return chargedNanos + nanos;
     }
 }

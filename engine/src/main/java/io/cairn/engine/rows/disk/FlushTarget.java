@@ -21,12 +21,13 @@ import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.DoubleConsumer;
 import java.util.stream.Stream;
 
 /**
- * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the current value
- * rows, the gaps that cursors skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
+ * Adds flushed memtables and new SST files to RocksDB, and updates what depends on RocksDB's rows: the key filter, the path of
+ * cold keys, the gaps that cursors skip, the cached blocks of scores, the write rate that compaction allows, and the copies that a salvage needs.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -36,7 +37,7 @@ final class FlushTarget implements WriteBuffer.Target {
 
     private final SstIngester files;
     private final KeyFilter keys;
-    private final ValueFirstReads valueFirst;
+
     private final CompactionPacer pacer;
     private final OptionTuner tuner;
     private final ManifestCopy manifestCopy;
@@ -49,11 +50,11 @@ final class FlushTarget implements WriteBuffer.Target {
     private final Gaps[] gaps =
             Stream.generate(Gaps::new).limit(Family.values().length).toArray(Gaps[]::new);
     private volatile Runnable beforeFlush = () -> {};
+    private volatile Consumer<Memtable> afterFlush = memtable -> {};
 
     FlushTarget(
             SstIngester files,
             KeyFilter keys,
-            ValueFirstReads valueFirst,
             CompactionPacer pacer,
             OptionTuner tuner,
             ManifestCopy manifestCopy,
@@ -64,7 +65,7 @@ final class FlushTarget implements WriteBuffer.Target {
             ScoreBlockLoader scoreBlocks) {
         this.files = files;
         this.keys = keys;
-        this.valueFirst = valueFirst;
+
         this.pacer = pacer;
         this.tuner = tuner;
         this.manifestCopy = manifestCopy;
@@ -83,6 +84,11 @@ final class FlushTarget implements WriteBuffer.Target {
     /** Sets the work that must have succeeded before a flush becomes durable. */
     void beforeFlush(Runnable work) {
         beforeFlush = work;
+    }
+
+    /** Sets the work that follows each flush, while the write buffer still has its rows. */
+    void afterFlush(Consumer<Memtable> work) {
+        afterFlush = work;
     }
 
     @Override
@@ -117,7 +123,7 @@ final class FlushTarget implements WriteBuffer.Target {
                 gaps(family).split(spill.puts(family));
             }
         }
-        valueFirst.flushed(memtable);
+        afterFlush.accept(memtable);
         pacer.flushed(memtable);
         tuner.flushed(memtable, files.valueCompression());
         scoreBlocks.flushed(memtable.table(Family.SCORES));

@@ -10,6 +10,8 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.KeyFilterState;
+import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
@@ -27,6 +29,7 @@ import io.cairn.engine.rows.bulk.BulkLoad;
 import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.cold.ColdKeys;
 import io.cairn.engine.rows.compaction.OptionTuner;
 import io.cairn.engine.rows.compaction.StoreCompactions;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
@@ -52,6 +55,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -101,9 +105,9 @@ public final class RocksRowStore implements DiskStore {
     private final StoredRows stored;
     private final StoreCaches caches;
     private final KeyFilterKeeper keyFilter;
-    private final ValueFirstReads valueFirst;
+    private final ColdKeys cold;
     private final RowReader reader;
-    private final @Nullable KeyLoader loader;
+
     private final StoreCompactions compactions;
     private final TableSizes tables;
     private final CompressionStatistics compression;
@@ -125,11 +129,10 @@ public final class RocksRowStore implements DiskStore {
         // Before the write buffer exists, which may flush rows from the journal at once.
         keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
         this.compression = new CompressionStatistics(database, directory);
-        this.valueFirst = new ValueFirstReads(database);
+
         this.target = new FlushTarget(
                 files,
                 keys,
-                valueFirst,
                 pacer,
                 tuner,
                 manifestCopy,
@@ -144,9 +147,9 @@ public final class RocksRowStore implements DiskStore {
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
         this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
-        this.reader = new RowReader(database, buffer, stored, caches, valueFirst, options);
-        RowCache metas = caches.of(Family.META);
-        this.loader = metas == null ? null : new KeyLoader(database, buffer, stored, metas, reader, valueFirst);
+        this.cold = new ColdKeys(database, buffer, caches.of(Family.META), stored::provesAbsent, directory, options);
+        this.reader = new RowReader(database, buffer, stored, caches, cold, options);
+        target.afterFlush(cold::flushed);
     }
 
     /**
@@ -196,12 +199,12 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public boolean wasValueRead(int hash) {
-        return reader.wasValueRead(hash);
+        return cold.wasValueRead(hash);
     }
 
     @Override
     public boolean takeValueRead(int hash) {
-        return reader.takeValueRead(hash);
+        return cold.takeValueRead(hash);
     }
 
     /** Does the background work of the key filter on the calling thread, for tests. */
@@ -243,12 +246,27 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public boolean isCold(WantedKey key) {
-        return loader != null && loader.isCold(key);
+        return cold.isCold(key);
     }
 
     @Override
     public boolean isInMemory(WantedKey key) {
-        return loader != null && loader.isInMemory(key);
+        return cold.isInMemory(key);
+    }
+
+    @Override
+    public boolean isProbablyInMemory(WantedKey key) {
+        return cold.isProbablyInMemory(key);
+    }
+
+    @Override
+    public @Nullable CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys) {
+        return cold.startLoad(keys);
+    }
+
+    @Override
+    public PointReaderState pointReaderState() {
+        return cold.pointReaderState();
     }
 
     @Override
@@ -263,17 +281,17 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public long load(List<WantedKey> keys) {
-        return loader == null ? 0 : loader.load(keys);
+        return cold.load(keys);
     }
 
     @Override
     public boolean scanValues() {
-        return exceedsRowCache() && valueFirst.scan(this::flush);
+        return exceedsRowCache() && cold.scanValues(this::flush);
     }
 
     @Override
     public void assumesHead() {
-        valueFirst.forget();
+        cold.assumesHead();
     }
 
     @Override
@@ -546,7 +564,9 @@ public final class RocksRowStore implements DiskStore {
 
     @Override
     public void reviewCaches(long nowMillis) {
-        tables.update(database.fileBytes());
+        long storeBytes = database.fileBytes();
+        tables.update(storeBytes);
+        cold.review(storeBytes, tables.filterAndIndexBytes());
         caches.maintain(nowMillis);
     }
 
@@ -646,7 +666,7 @@ public final class RocksRowStore implements DiskStore {
         compactions.stats(stats);
         target.stats(stats);
         reader.stats(stats);
-        valueFirst.stats(stats);
+        cold.stats(stats);
         caches.stats(stats);
         keyFilter.stats(stats);
         return stats;
@@ -656,6 +676,7 @@ public final class RocksRowStore implements DiskStore {
     public Map<String, Long> memoryStats() {
         Map<String, Long> stats = new HashMap<>();
         database.memoryStats(stats);
+        cold.memoryStats(stats);
         buffer.stats(stats);
         caches.stats(stats);
         keyFilter.stats(stats);
@@ -671,6 +692,7 @@ public final class RocksRowStore implements DiskStore {
         if (!database.isClosed()) {
             target.updateCopies();
         }
+        cold.close();
         reader.close();
         readPool.threads().close();
         writing.lock();

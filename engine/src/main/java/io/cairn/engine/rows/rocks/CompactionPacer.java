@@ -140,10 +140,7 @@ public final class CompactionPacer {
 
     private void average(long totalBytes, double seconds) {
         Statistics statistics = database.tuning().statistics();
-        long totalReads = statistics.getTickerCount(TickerType.NUMBER_KEYS_READ)
-                + statistics.getTickerCount(TickerType.NUMBER_MULTIGET_KEYS_READ)
-                + statistics.getTickerCount(TickerType.NUMBER_DB_SEEK)
-                - database.reads().backgroundLookups();
+        long totalReads = database.lookups() + database.reads().bypassingLookups();
         double kept = Math.exp(-seconds / AVERAGE_SECONDS);
         readsPerSecond = kept * readsPerSecond + Math.max(0, totalReads - reads) / AVERAGE_SECONDS;
         writtenPerSecond = kept * writtenPerSecond + (totalBytes - writtenBytes) / AVERAGE_SECONDS;

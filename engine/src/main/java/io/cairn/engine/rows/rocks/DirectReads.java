@@ -39,7 +39,7 @@ public enum DirectReads {
     }
 
     /** Whether the file system of a store's directory supports direct I/O. An existing store is not written to. */
-    static boolean areSupported(Path directory) {
+    public static boolean areSupported(Path directory) {
         Path current = directory.resolve("CURRENT");
         if (Files.exists(current)) {
             return LocalFiles.allowsDirectReads(current);

@@ -325,7 +325,8 @@ public final class RocksDatabase {
         return List.copyOf(files);
     }
 
-    Path path(LiveFile file) {
+    /** Where a file is. */
+    public Path path(LiveFile file) {
         return directory.resolve(file.name());
     }
 
@@ -630,6 +631,15 @@ public final class RocksDatabase {
     }
 
     // ---- statistics
+
+    /** The number of lookups and seeks that RocksDB has made so far, except for those in the background. */
+    public long lookups() {
+        long[] count = new long[1];
+        whileOpen(() -> count[0] = tuning.statistics().getTickerCount(TickerType.NUMBER_KEYS_READ)
+                + tuning.statistics().getTickerCount(TickerType.NUMBER_MULTIGET_KEYS_READ)
+                + tuning.statistics().getTickerCount(TickerType.NUMBER_DB_SEEK));
+        return count[0] - reads.backgroundLookups();
+    }
 
     /** Whether a column family may have rows. */
     public boolean hasRows(Family family) {

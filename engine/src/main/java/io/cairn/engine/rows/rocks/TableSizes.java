@@ -62,6 +62,11 @@ public final class TableSizes {
         }
     }
 
+    /** The latest estimate. */
+    public long filterAndIndexBytes() {
+        return filterAndIndexBytes;
+    }
+
     /** Adds the latest estimates under their INFO names. */
     public void stats(Map<String, Long> stats) {
         stats.put("filter_and_index_bytes", filterAndIndexBytes);

@@ -10,6 +10,8 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.Flag;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -27,6 +29,9 @@ final class RequestLoader {
 
     /** No further request declares its keys once there are this many, because they could evict the first ones. */
     private static final int MAX_KEYS = 64;
+
+    /** The same with the point reader, which loads them within a much shorter time. */
+    private static final int MAX_POINT_KEYS = 512;
 
     private final RowPrefetcher prefetcher;
     private final int db;
@@ -46,21 +51,52 @@ final class RequestLoader {
         this.keys = prefetcher.declaredKeys();
     }
 
+    /**
+     * Passes the declared keys to the point reader, and does not block. The result tells whether the requests probably
+     * need nothing else. It can be completed on a thread that must not block.
+     */
+    CompletableFuture<Boolean> startKeys() {
+        try {
+            declareAll();
+            CompletableFuture<?> loaded = declared.get(0).isEmpty() ? null : keys.startLoad();
+            return loaded == null ? CompletableFuture.completedFuture(false) : loaded.thenApply(any -> isComplete());
+        } catch (RuntimeException | OutOfMemoryError e) {
+            return CompletableFuture.failedFuture(e);
+        }
+    }
+
+    private boolean isComplete() {
+        for (List<WantedKey> own : declared) {
+            if (!areAll(own, keys::isProbablyInMemory)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
     /** Loads the declared keys. A command with many of them reads in parallel even if the disk is busy. */
     void loadKeys() {
-        int maxPerRequest = 0;
-        for (Request request : requests) {
-            int before = keys.coldCount();
-            List<WantedKey> own = before < MAX_KEYS ? declare(request) : List.of();
-            maxPerRequest = Math.max(maxPerRequest, keys.coldCount() - before);
-            // Without a cold key, the first request has left its event loop for something else.
-            declared.add(declared.isEmpty() && keys.coldCount() == 0 ? List.of() : own);
-        }
-        if (areFew(isDiskBusy ? maxPerRequest : keys.coldCount())) {
+        int maxPerRequest = declareAll();
+        keys.loadInBatch();
+        if (areFew(isDiskBusy ? Math.min(maxPerRequest, keys.coldCount()) : keys.coldCount())) {
             keys.loadTogether();
         } else {
             keys.loadInParallel();
         }
+    }
+
+    /** Returns the highest number of cold keys in one request. */
+    private int declareAll() {
+        int maxKeys = prefetcher.hasPointReader() ? MAX_POINT_KEYS : MAX_KEYS;
+        int maxPerRequest = 0;
+        for (Request request : requests) {
+            int before = keys.coldCount();
+            List<WantedKey> own = before < maxKeys ? declare(request) : List.of();
+            maxPerRequest = Math.max(maxPerRequest, keys.coldCount() - before);
+            // Without a cold key, the first request has left its event loop for something else.
+            declared.add(declared.isEmpty() && keys.coldCount() == 0 ? List.of() : own);
+        }
+        return maxPerRequest;
     }
 
     /** A write such as RENAME needs the values of only some of its keys, and is left to its dry run. */
@@ -86,7 +122,8 @@ final class RequestLoader {
         List<DiskWait> owners = new ArrayList<>();
         for (int i = 0; i < requests.size(); i++) {
             Request request = requests.get(i);
-            DryRun run = areInMemory(declared.get(i)) ? null : DryRuns.of(request.entry(), db, request.args());
+            DryRun run =
+                    areAll(declared.get(i), keys::isInMemory) ? null : DryRuns.of(request.entry(), db, request.args());
             if (run != null) {
                 runs.add(run);
                 owners.add(request.waited().disk());
@@ -98,9 +135,10 @@ final class RequestLoader {
                 : prefetcher.loadAll(runs, owners);
     }
 
-    private boolean areInMemory(List<WantedKey> own) {
+    /** False also for a request that has declared no keys. */
+    private static boolean areAll(List<WantedKey> own, Predicate<WantedKey> holds) {
         for (WantedKey key : own) {
-            if (!keys.isInMemory(key)) {
+            if (!holds.test(key)) {
                 return false;
             }
         }

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
+import io.cairn.server.resp.ReplyBuffer;
 import io.cairn.server.session.Session;
 import io.cairn.server.stats.Counters;
 import java.util.List;
@@ -20,6 +21,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Schedules commands that cannot run on an event loop now. It either runs them on the {@link WorkerPool}
  * ({@link #submit}) or parks them, without a thread, until a condition holds ({@link #park}).
+ *
+ * <p>Commands that only lack their declared keys need no thread either while the store has a point reader. They return to
+ * their event loop once it has loaded those keys.
  *
  * <p>Commands pipelined after such a command are submitted with it ({@link PooledRun}), so that they do not each wait
  * for a thread. A session is queued at most once, so the queues are bounded by the number of clients.
@@ -75,7 +79,22 @@ public final class Scheduler implements AutoCloseable {
      */
     public void submit(
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
-        schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
+        Runnable onPool =
+                () -> schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
+        if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
+            onPool.run();
+            return;
+        }
+        Runnable onLoop = () -> completion.done(new ReplyBuffer(new byte[0]), 0, requests, Completion.PREFETCHED);
+        new RequestLoader(prefetcher, session.db(), requests, true)
+                .startKeys()
+                .exceptionally(failure -> false) // the pool meets the failure again, and answers with it
+                .thenAccept(isComplete -> deliver(session, isComplete ? onLoop : onPool))
+                .exceptionally(failure -> {
+                    LOG.error("cannot continue requests after loading their keys client={}", session.id(), failure);
+                    session.wire().kill();
+                    return null;
+                });
     }
 
     /** Number of clients waiting for a thread. */
@@ -131,20 +150,23 @@ public final class Scheduler implements AutoCloseable {
         complete(run, missing);
     }
 
-    /** Delivers the replies once pending invalidations are sent. Retries when out of memory, which may be transient. */
+    /** Delivers the replies once pending invalidations are sent. */
     private static void complete(PooledRun run, @Nullable Need missing) {
         if (!run.invalidated().isDone()) {
             run.invalidated().thenRun(() -> complete(run, missing));
             return;
         }
+        deliver(run.session(), () -> run.complete(missing));
+    }
+
+    /** Retries when out of memory, which may be transient. */
+    private static void deliver(Session session, Runnable delivery) {
         for (boolean delivered = false; !delivered; ) {
             try {
-                run.complete(missing);
+                delivery.run();
                 delivered = true;
             } catch (OutOfMemoryError e) {
-                LOG.warn(
-                        "out of memory while delivering replies; retrying client={}",
-                        run.session().id());
+                LOG.warn("out of memory while delivering replies; retrying client={}", session.id());
                 LockSupport.parkNanos(MEMORY_PAUSE_NANOS);
             }
         }

@@ -50,6 +50,10 @@ record NodeDraw(List<String> options, List<String> directives) {
             case REPLAY_COMMIT_UNITS -> new String[] {"1", "7", "300"};
             case REPLAY_COMMIT_KEYS -> new String[] {"3", "40", "100000"};
             case DECLARED_KEYS, WHOLE_FILTERS -> new String[] {"0", "1"};
+            case POINT_READS -> new String[] {"0", "2", "2", "2"};
+            case POINT_CACHE_BYTES -> new String[] {"1", "8000000"};
+            case POINT_OPEN_FILES -> new String[] {"1", "3", "1000"};
+            case POINT_VERIFY -> new String[] {"1"};
             case PROBE_HIT_PERCENT -> new String[] {"0", "100"};
             case VALUE_SCAN_BYTES -> new String[] {"0", "100000000", "100000000", "100000000"};
             case VALUE_FIRST_PERCENT, LEVEL_0_MERGE_BASE_BYTES -> new String[] {"0"};

@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.cold;
 
 /**
  * The share of successes among the last few dozen events. It starts as if all had been successes.

@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.cold;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

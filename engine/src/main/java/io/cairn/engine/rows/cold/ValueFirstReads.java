@@ -1,4 +1,4 @@
-package io.cairn.engine.rows.disk;
+package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;

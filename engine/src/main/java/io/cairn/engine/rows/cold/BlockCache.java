@@ -1,0 +1,84 @@
+package io.cairn.engine.rows.cold;
+
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The blocks that the point reader keeps, in three rings, so that the less valuable ones cannot displace the others.
+ *
+ * <p><i>Thread-safe.</i> No thread may use it after {@link #close}.
+ */
+final class BlockCache implements AutoCloseable {
+    /** The ring for a block. */
+    enum Kind {
+        /** Filters and indexes. They get memory first, and those in use are renewed before they are replaced. */
+        PARTITION,
+        /** Rows so short that a block holds them better than the row cache does. They get the remaining memory. */
+        SHORT_ROWS,
+        /** All other rows. They stay only long enough for a client that reads neighbouring keys. */
+        RECENT
+    }
+
+    private static final int RECENT_PART = 32;
+    private static final long MIN_RECENT_BYTES = 2L * BlockRing.CHUNK_BYTES;
+
+    /** With the partitions of deleted files, those of the live ones need this much more, and are then never old. */
+    private static final double PARTITION_ROOM = 1.5;
+
+    private final BlockRing partitions;
+    private final BlockRing shortRows;
+    private final BlockRing recent;
+
+    BlockCache(long maxBytes) throws IOException {
+        partitions = new BlockRing(maxBytes);
+        shortRows = new BlockRing(maxBytes);
+        recent = new BlockRing(recentBytes(maxBytes));
+    }
+
+    private static long recentBytes(long bytes) {
+        return Math.max(MIN_RECENT_BYTES, bytes / RECENT_PART);
+    }
+
+    /** Points a block at a filter, an index or one of their partitions, or returns false. */
+    boolean findPartition(long address, Block found) throws IOException {
+        if (!partitions.find(address, found)) {
+            return false;
+        }
+        if (found.isOld()) {
+            partitions.add(address, found);
+        }
+        return true;
+    }
+
+    /** Points a block at a data block, or returns false. */
+    boolean findRows(long address, Block found) {
+        return recent.find(address, found) || shortRows.find(address, found);
+    }
+
+    void add(Kind kind, long address, Block block) throws IOException {
+        BlockRing ring = switch (kind) {
+            case PARTITION -> partitions;
+            case SHORT_ROWS -> shortRows;
+            case RECENT -> recent;
+        };
+        ring.add(address, block);
+    }
+
+    /** Divides memory among the rings, given the size of the filters and indexes of all live files. */
+    void limit(long bytes, long partitionBytes) {
+        long kept = bytes - recentBytes(bytes);
+        recent.limit(recentBytes(bytes));
+        partitions.limit(Math.min(kept, (long) (PARTITION_ROOM * partitionBytes) + 2 * MIN_RECENT_BYTES));
+        shortRows.limit(kept - partitions.bytes());
+    }
+
+    /** The memory that it uses. */
+    long bytes() {
+        return partitions.bytes() + shortRows.bytes() + recent.bytes();
+    }
+
+    @Override
+    public void close() {
+        List.of(partitions, shortRows, recent).forEach(BlockRing::close);
+    }
+}

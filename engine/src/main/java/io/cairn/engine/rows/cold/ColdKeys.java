@@ -1,0 +1,289 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.PointReaderState;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.RowChanges;
+import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.rows.WantedKey;
+import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.buffer.WriteBuffer;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.platform.time.Stopwatch;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the keys that the row cache lacks. It is the entry point of this package, whose description has a picture. Most
+ * methods implement those of {@link io.cairn.engine.rows.DiskStore} with the same names.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class ColdKeys {
+    /** Tells from memory that a key does not exist. */
+    @FunctionalInterface
+    public interface Absence {
+        /** Whether a key certainly has no row in META, neither in the write buffer nor in the files. */
+        boolean isProved(int hash, int namespace, byte[] key);
+    }
+
+    private final RocksDatabase database;
+    private final WriteBuffer buffer;
+    private final Absence absence;
+    private final ValueFirstReads valueFirst;
+    private final KeyReader reader;
+    private final MultiGets multiGets;
+    private final PointReaderKeeper points;
+    private final DeclinedKeys declined = new DeclinedKeys();
+    private final AnswerCheck check;
+
+    /** Without a row cache, nothing can be loaded in advance. */
+    private final KeyLookup.@Nullable Store store;
+
+    /** @param configured the options before the database has decided whether its reads are direct */
+    public ColdKeys(
+            RocksDatabase database,
+            WriteBuffer buffer,
+            @Nullable RowCache metas,
+            Absence absence,
+            Path directory,
+            RocksOptions configured) {
+        this.database = database;
+        this.buffer = buffer;
+        this.absence = absence;
+        this.valueFirst = new ValueFirstReads(database);
+        this.reader = new KeyReader(database, buffer, metas, valueFirst);
+        this.multiGets = new MultiGets(database);
+        this.points = new PointReaderKeeper(database, directory, configured, metas != null);
+        this.check = new AnswerCheck(database, buffer);
+        this.store = metas == null ? null : new KeyLookup.Store(buffer, metas, reader, valueFirst, declined, check);
+    }
+
+    // ---- single keys
+
+    /** Returns the meta row or only the head of a key that the row cache has missed. */
+    public byte @Nullable [] head(int hash, int namespace, byte[] key, ReadMode mode) {
+        if (absence.isProved(hash, namespace, key)) {
+            return null;
+        }
+        byte[] loaded = loadAlone(hash, namespace, key, false, mode);
+        return loaded == null ? reader.head(hash, namespace, key, mode) : present(loaded);
+    }
+
+    /** Returns the complete meta row of a key of which the row cache has nothing, or only this head. */
+    public byte @Nullable [] complete(int hash, int namespace, byte[] key, byte @Nullable [] head, ReadMode mode) {
+        if (head == null && absence.isProved(hash, namespace, key)) {
+            return null;
+        }
+        byte[] loaded = loadAlone(hash, namespace, key, true, mode);
+        return loaded == null || SplitRow.isHead(loaded)
+                ? reader.complete(hash, namespace, key, head, mode)
+                : present(loaded);
+    }
+
+    private static byte @Nullable [] present(byte[] cached) {
+        return cached == RowChanges.DELETED ? null : cached;
+    }
+
+    /** Passes a key to the point reader, if that takes it, and returns what the row cache has afterwards. */
+    private byte @Nullable [] loadAlone(int hash, int namespace, byte[] key, boolean needsValue, ReadMode mode) {
+        PointReader running = points.running();
+        if (running == null || store == null || declined.contains(hash)) {
+            return null;
+        }
+        KeyLookup lookup = KeyLookup.of(store, new WantedKey(namespace, key, needsValue), hash);
+        if (lookup == null) {
+            return null;
+        }
+        if (!mode.mayWait()) {
+            throw WouldBlockException.INSTANCE;
+        }
+        await(running, new KeyLookup[] {lookup});
+        return store.metas().peek(hash, namespace, key, Integer.MAX_VALUE);
+    }
+
+    // ---- declared keys
+
+    public boolean isCold(WantedKey key) {
+        if (store == null) {
+            return false;
+        }
+        int hash = RowHash.of(key.namespace(), key.name());
+        byte[] cached = cachedHead(store, key, hash);
+        return (cached == null
+                        ? !absence.isProved(hash, key.namespace(), key.name())
+                        : KeyLookup.lacksValue(key, cached))
+                && !buffer.mayContainKey(hash);
+    }
+
+    public boolean isInMemory(WantedKey key) {
+        if (store == null) {
+            return false;
+        }
+        int hash = RowHash.of(key.namespace(), key.name());
+        byte[] cached = cachedHead(store, key, hash);
+        return cached == null
+                ? absence.isProved(hash, key.namespace(), key.name())
+                : !SplitRow.isInRows(cached) && !(key.needsValue() && SplitRow.isHead(cached));
+    }
+
+    public boolean isProbablyInMemory(WantedKey key) {
+        if (isInMemory(key)) {
+            return true;
+        }
+        int hash = RowHash.of(key.namespace(), key.name());
+        byte[] cached = store == null ? null : cachedHead(store, key, hash);
+        return (cached == null || !SplitRow.isInRows(cached)) && buffer.mayContainKey(hash);
+    }
+
+    /** Returns {@link RowChanges#DELETED}, which is empty, for a key that is cached as absent. */
+    private static byte @Nullable [] cachedHead(KeyLookup.Store of, WantedKey key, int hash) {
+        return of.metas().peek(hash, key.namespace(), key.name(), SplitRow.HEAD_MAX_BYTES);
+    }
+
+    public @Nullable CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys) {
+        PointReader running = points.running();
+        return running == null ? null : start(running, pointLookups(keys));
+    }
+
+    private @Nullable KeyLookup[] pointLookups(List<WantedKey> keys) {
+        @Nullable KeyLookup[] lookups = new KeyLookup[keys.size()];
+        for (int i = 0; store != null && i < lookups.length; i++) {
+            WantedKey key = keys.get(i);
+            int hash = RowHash.of(key.namespace(), key.name());
+            lookups[i] = declined.contains(hash) ? null : KeyLookup.of(store, key, hash);
+        }
+        return lookups;
+    }
+
+    private @Nullable CompletableFuture<LoadedKeys> start(PointReader running, @Nullable KeyLookup[] lookups) {
+        int count = 0;
+        for (KeyLookup lookup : lookups) {
+            count += lookup == null ? 0 : 1;
+        }
+        database.reads().bypassing(count);
+        return count == 0 ? null : running.start(lookups);
+    }
+
+    /** Waits for lookups, and counts their reads as those of this thread. */
+    private void await(PointReader running, @Nullable KeyLookup[] lookups) {
+        long begunNanos = Stopwatch.nanos();
+        CompletableFuture<LoadedKeys> started = start(running, lookups);
+        if (started != null) {
+            LoadedKeys loaded = started.join();
+            int reads = 0;
+            for (int i = 0; i < lookups.length; i++) {
+                reads += loaded.reads(i);
+            }
+            DiskReads.ofThread().delegated(reads, Stopwatch.nanos() - begunNanos);
+        }
+    }
+
+    /** The last key of each batch for RocksDB is looked up alone, which samples the latency of the disk. */
+    public long load(List<WantedKey> keys) {
+        if (store == null) {
+            return 0;
+        }
+        long bytes = 0;
+        List<WantedKey> left = keys;
+        PointReader running = points.running();
+        if (running != null) {
+            @Nullable KeyLookup[] lookups = pointLookups(keys);
+            await(running, lookups);
+            for (KeyLookup lookup : lookups) {
+                bytes += lookup == null ? 0 : lookup.bytes();
+            }
+            left = keys.stream().filter(this::isCold).toList();
+        }
+        for (int from = 0; from < left.size(); ) {
+            int last = Math.min(left.size(), from + database.reads().batchLookups()) - 1;
+            bytes += loadTogether(store, left.subList(from, last)) + loadWithRocks(store, left.get(last));
+            from = last + 1;
+        }
+        return bytes;
+    }
+
+    private long loadTogether(KeyLookup.Store of, List<WantedKey> keys) {
+        List<KeyLookup> lookups = new ArrayList<>();
+        for (WantedKey key : keys) {
+            KeyLookup lookup = KeyLookup.of(of, key, RowHash.of(key.namespace(), key.name()));
+            if (lookup != null) {
+                lookups.add(lookup);
+            }
+        }
+        multiGets.run(lookups);
+        return lookups.stream().mapToLong(KeyLookup::bytes).sum();
+    }
+
+    private long loadWithRocks(KeyLookup.Store of, WantedKey key) {
+        KeyLookup lookup = KeyLookup.of(of, key, RowHash.of(key.namespace(), key.name()));
+        return lookup == null ? 0 : multiGets.runAlone(lookup);
+    }
+
+    // ---- upkeep
+
+    public boolean wasValueRead(int hash) {
+        return reader.wasValueRead(hash);
+    }
+
+    public boolean takeValueRead(int hash) {
+        return reader.takeValueRead(hash);
+    }
+
+    public boolean scanValues(Runnable flush) {
+        return valueFirst.scan(flush);
+    }
+
+    public void assumesHead() {
+        valueFirst.forget();
+    }
+
+    /** Must be called after RocksDB has received a memtable, and before its rows leave the write buffer. */
+    public void flushed(Memtable memtable) {
+        PointReader running = points.running();
+        if (running != null) {
+            running.flushed();
+        }
+        valueFirst.flushed(memtable);
+    }
+
+    /**
+     * Starts, stops and maintains the point reader. Call it about once per second.
+     *
+     * @param partitionBytes the size of all filters and indexes
+     */
+    public void review(long storeBytes, long partitionBytes) {
+        points.review(storeBytes, partitionBytes);
+        declined.clear();
+    }
+
+    public PointReaderState pointReaderState() {
+        return points.state();
+    }
+
+    /** Adds statistics under their INFO names, after those of the database. */
+    public void stats(Map<String, Long> stats) {
+        valueFirst.stats(stats);
+        points.stats(stats);
+        check.stats(stats);
+    }
+
+    /** Adds only the statistics about memory. */
+    public void memoryStats(Map<String, Long> stats) {
+        points.memoryStats(stats);
+    }
+
+    /** Ends all loads, and waits for the reads in flight. The database must still be open. */
+    public void close() {
+        points.close();
+    }
+}

@@ -1,0 +1,97 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.rows.rocks.LiveFile;
+import io.cairn.engine.rows.sst.BlockHandle;
+import io.cairn.engine.rows.sst.DeletedRanges;
+import io.cairn.engine.rows.sst.SstLayout;
+import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * An SST file of META or VALUES. Until its metadata has been read, it only stands for its key range, in which every
+ * lookup is declined.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class LiveTable {
+    private static final Logger LOG = LoggerFactory.getLogger(LiveTable.class);
+
+    private final Path path;
+    private final long bytes;
+    private final byte[] firstKey;
+    private final byte[] lastKey;
+    private final long firstAddress;
+    private volatile @Nullable DeletedRanges deleted; // set before the layout
+    private volatile @Nullable SstLayout layout;
+    private volatile boolean isUnsupported;
+
+    /** @param firstAddress the start of a range, as long as the file, that no other table of this store has had */
+    LiveTable(Path path, LiveFile file, long firstAddress) {
+        this.path = path;
+        this.bytes = file.bytes();
+        this.firstKey = file.firstKey();
+        this.lastKey = file.lastKey();
+        this.firstAddress = firstAddress;
+    }
+
+    Path path() {
+        return path;
+    }
+
+    boolean beginsAfter(byte[] key) {
+        return Arrays.compareUnsigned(firstKey, key) > 0;
+    }
+
+    boolean endsBefore(byte[] key) {
+        return Arrays.compareUnsigned(lastKey, key) < 0;
+    }
+
+    /** Identifies a block among those of all files. It is negative if the block would end after its file. */
+    long address(BlockHandle block) {
+        return block.end() > bytes ? -1 : firstAddress + block.offset();
+    }
+
+    /** Reads the metadata, unless that is done or pointless. After an I/O error, the next call tries again. */
+    void load() {
+        if (layout != null || isUnsupported) {
+            return;
+        }
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "r")) {
+            if (file.length() != bytes) {
+                throw new IOException("the file has " + file.length() + " instead of " + bytes + " bytes");
+            }
+            SstLayout read = SstLayout.read(file);
+            deleted = read.deletedRanges(file);
+            layout = read;
+        } catch (IOException | RuntimeException e) {
+            isUnsupported = e instanceof RuntimeException;
+            LOG.debug("the lookups in a file are left to RocksDB file={}", path, e);
+        }
+    }
+
+    /** Leaves the file to RocksDB for good, so that no further block is read in vain. */
+    void unsupported() {
+        isUnsupported = true;
+        layout = null;
+    }
+
+    /** Returns the layout, or null if the lookup of this key must be declined. */
+    @Nullable
+    SstLayout layoutFor(byte[] key) {
+        SstLayout known = layout;
+        DeletedRanges ranges = deleted;
+        // Only sequence numbers would tell whether a range tombstone is newer than a row of the same file.
+        return ranges == null || ranges.contains(key) ? null : known;
+    }
+
+    /** The size of its filter and its index, or 0 if that is not known. */
+    long partitionBytes() {
+        SstLayout known = layout;
+        return known == null ? 0 : known.filterAndIndexBytes();
+    }
+}

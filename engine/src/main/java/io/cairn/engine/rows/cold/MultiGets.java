@@ -1,0 +1,55 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs lookups through RocksDB, with one MultiGet for each step. That takes less CPU time than single lookups, and
+ * less than half for neighbouring keys, which share index blocks.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class MultiGets {
+    private final RocksDatabase database;
+
+    MultiGets(RocksDatabase database) {
+        this.database = database;
+    }
+
+    /** Ends the lookups on the calling thread. */
+    void run(List<KeyLookup> lookups) {
+        search(Family.VALUES, lookups);
+        search(Family.META, lookups);
+        search(Family.VALUES, lookups);
+    }
+
+    /** Ends a lookup without MultiGet, and returns the size of its rows. */
+    long runAlone(KeyLookup lookup) {
+        for (Family family = lookup.family(); family != null; family = lookup.family()) {
+            lookup.found(database.get(family, lookup.fullKey(), ReadMode.PREFETCH));
+        }
+        return lookup.bytes();
+    }
+
+    private void search(Family family, List<KeyLookup> all) {
+        List<KeyLookup> lookups =
+                all.stream().filter(lookup -> lookup.family() == family).toList();
+        List<byte @Nullable []> rows = lookups.isEmpty()
+                ? List.of()
+                : database.prefetchAll(
+                        family, lookups.stream().map(KeyLookup::fullKey).toList());
+        for (int i = 0; i < rows.size(); i++) {
+            KeyLookup lookup = lookups.get(i);
+            if (rows.get(i) != null) {
+                lookup.found(rows.get(i));
+            } else if (family == Family.META) { // MultiGet reports a failure like an absent row
+                lookup.found(database.get(family, lookup.fullKey(), ReadMode.PREFETCH));
+            } else {
+                lookup.unanswered();
+            }
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.aio.ReadQueue;
+import io.cairn.engine.rows.cache.RowCache;
+import io.cairn.engine.rows.rocks.LentResources;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.platform.Switch;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Looks up keys in the SST files of META and VALUES without RocksDB, so that the reads of many keys are submitted together.
+ * It reports no errors: it declines a key for which it is not sure of the answer.
+ *
+ * <p>{@link PointReaderKeeper} starts and closes it.
+ *
+ * <p><i>Thread-safe.</i> Only one thread at a time may {@link #review} or close it.
+ */
+final class PointReader implements AutoCloseable {
+    /** A cold read spends about half of its CPU time on such a thread. */
+    private static final int CPUS_PER_THREAD = 2;
+
+    private static final int MAX_THREADS = 32;
+
+    /** Other file systems may serve a read of single sectors from the page cache, and so synchronously. */
+    private static final Set<String> READING_SECTORS = Set.of("ext4", "xfs");
+
+    private final RocksDatabase database;
+    private final PointCounts counts;
+    private final LiveTables tables;
+    private final OpenTables files;
+    private final LentResources lent;
+    private final BlockBudget budget;
+    private final BlockCache cache;
+    private final MemoryPool.Lease lease;
+    private final List<PointThread> threads = new ArrayList<>(); // unchanged after the constructor
+
+    /** Starts the threads. It has no view of the files until the first {@link #review}. */
+    PointReader(RocksDatabase database, Path directory, PointCounts counts) throws IOException {
+        RocksOptions options = database.tuning().options();
+        this.database = database;
+        this.counts = counts;
+        this.tables = new LiveTables(database);
+        this.lent = new LentResources(database);
+        this.files = new OpenTables((int) Math.min(lent.openFiles(), Switch.POINT_OPEN_FILES.value()));
+        this.budget = new BlockBudget(options.blockCacheBytes(), options.maxBlockCacheBytes());
+        boolean readsSectors =
+                READING_SECTORS.contains(Files.getFileStore(directory).type());
+        this.cache = new BlockCache(budget.maxBytes());
+        // The row cache takes no longer row, and a block ends with the row that exceeds its size.
+        int maxRowsBytes = Math.min(BlockRing.MAX_BLOCK_BYTES, 2 * options.blockBytes() + RowCache.TOO_LONG);
+        PointThread.Shared shared =
+                new PointThread.Shared(cache, files, database.reads(), counts, maxRowsBytes, readsSectors);
+        // The number of background jobs follows the CPUs that the memory budget can afford.
+        int cpus = Math.min(Runtime.getRuntime().availableProcessors(), options.backgroundJobs());
+        int count = Math.max(1, Math.min(MAX_THREADS, cpus / CPUS_PER_THREAD));
+        BlockCache blocks = cache;
+        this.lease = options.pool().count(() -> blocks.bytes() + (long) count * ReadQueue.BYTES);
+        try {
+            while (threads.size() < count) {
+                threads.add(new PointThread("point-read-" + (threads.size() + 1), shared));
+            }
+        } catch (IOException | RuntimeException | Error e) {
+            close();
+            throw e;
+        }
+        lent.takeOpenFiles();
+    }
+
+    /**
+     * Starts the lookups of keys that the caller has missed in the write buffer, or returns null. There must be at least
+     * one. The result is completed on a thread that must not block.
+     */
+    @Nullable
+    CompletableFuture<LoadedKeys> start(@Nullable KeyLookup[] keys) {
+        LiveTables.View view = tables.view();
+        if (view == null) {
+            return null;
+        }
+        PointBatch batch = new PointBatch(keys, view);
+        threads.get((int) (Thread.currentThread().getId() % threads.size())).start(batch);
+        return batch.done();
+    }
+
+    /** Must be called after RocksDB has received a memtable, and before its rows leave the write buffer. */
+    void flushed() {
+        tables.refresh();
+    }
+
+    boolean hasFailed() {
+        return threads.stream().anyMatch(PointThread::isStopped);
+    }
+
+    /**
+     * Follows the compactions, and divides the memory for blocks with RocksDB.
+     *
+     * @param allPartitionBytes the size of the filters and indexes of all column families
+     */
+    void review(long allPartitionBytes) {
+        long ownPartitionBytes = tables.review();
+        files.close(table -> !tables.contains(table));
+        BlockBudget.Shares shares =
+                budget.divide(ownPartitionBytes, allPartitionBytes, counts.answered(), database.lookups());
+        long pinnedBytes = lent.limitCache(shares.rocksBytes());
+        cache.limit(Math.min(shares.readerBytes() - pinnedBytes, Switch.POINT_CACHE_BYTES.value()), ownPartitionBytes);
+    }
+
+    /** Adds the statistics about memory. */
+    void memoryStats(Map<String, Long> stats) {
+        long bytes = cache.bytes() + (long) threads.size() * ReadQueue.BYTES;
+        stats.put("point_cache_bytes", bytes);
+        stats.merge("block_cache_bytes", bytes, Long::sum);
+        stats.merge("block_cache_capacity_bytes", budget.bytes(), Math::max);
+    }
+
+    int openFiles() {
+        return files.size();
+    }
+
+    /** Returns its memory and its descriptors to a database that stays open. It must have been closed. */
+    void giveBack() {
+        lent.giveBack();
+    }
+
+    /** Ends all lookups, and waits for the reads in flight. */
+    @Override
+    public void close() {
+        threads.forEach(PointThread::stop);
+        files.close(any -> true);
+        lease.close();
+        cache.close();
+    }
+}

@@ -1,0 +1,159 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.budget.MachineMemory;
+import io.cairn.engine.rows.PointReaderState;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.rocks.DirectReads;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.engine.rows.rocks.RocksOptions;
+import io.cairn.platform.Switch;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link PointReader} while a store is larger than memory, or has been opened with direct reads. Starting it is
+ * also the probe of whether it can run, so a smaller store never loads its libraries.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class PointReaderKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(PointReaderKeeper.class);
+    private static final boolean IS_SUPPORTED = "Linux".equals(System.getProperty("os.name"))
+            && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
+
+    /** The value of {@link Switch#POINT_READS} with which it runs in a store of any size. */
+    private static final int ALWAYS = 2;
+
+    /** It stops when the store has shrunk to this part of the memory. */
+    private static final int STOP_PART = 2;
+
+    /** The number of reviews after which a failed start is repeated. */
+    private static final int RETRY_REVIEWS = 60;
+
+    private final RocksDatabase database;
+    private final Path directory;
+    private final PointCounts counts = new PointCounts();
+    private final boolean readsDirectly;
+    private final boolean isEnabled;
+    private volatile @Nullable PointReader running;
+    private volatile PointReaderState state;
+
+    // Guarded by this.
+    private boolean isClosed;
+    private int reviewsUntilRetry;
+
+    PointReaderKeeper(RocksDatabase database, Path directory, RocksOptions configured, boolean hasRowCache) {
+        this.database = database;
+        this.directory = directory;
+        this.readsDirectly =
+                database.tuning().databaseOptions().useDirectReads() || Switch.POINT_READS.value() == ALWAYS;
+        this.isEnabled = hasRowCache
+                && Switch.POINT_READS.isOn()
+                && (readsDirectly || configured.directReads() == DirectReads.AUTO);
+        this.state = !isEnabled
+                ? PointReaderState.DISABLED
+                : IS_SUPPORTED ? PointReaderState.STORE_FITS_MEMORY : PointReaderState.UNSUPPORTED_PLATFORM;
+    }
+
+    /** Returns the reader, or null if it does not run. It may be closed at any time. */
+    @Nullable
+    PointReader running() {
+        return running;
+    }
+
+    PointReaderState state() {
+        return state;
+    }
+
+    /** Starts, stops or {@linkplain PointReader#review reviews} the reader. Call it about once per second. */
+    synchronized void review(long storeBytes, long partitionBytes) {
+        if (isClosed || !isEnabled || !IS_SUPPORTED) {
+            return;
+        }
+        PointReader reader = running;
+        boolean isNeeded =
+                readsDirectly || storeBytes > MachineMemory.read().limitBytes() / (reader == null ? 1 : STOP_PART);
+        if (reader != null && (!isNeeded || reader.hasFailed())) {
+            stop();
+            reader.giveBack();
+            reader = null;
+        }
+        if (!isNeeded) {
+            state = PointReaderState.STORE_FITS_MEMORY;
+        } else if (reader == null && --reviewsUntilRetry < 0) {
+            reader = start();
+        }
+        if (reader != null) {
+            reader.review(partitionBytes);
+            state = PointReaderState.RUNNING;
+        }
+    }
+
+    /** A flush that has not found the reader here has ended before the reader lists the files. */
+    private @Nullable PointReader start() {
+        if (!DirectReads.areSupported(directory)) {
+            return unavailable(PointReaderState.NO_DIRECT_IO, "the file system does not support direct I/O");
+        }
+        try {
+            running = new PointReader(database, directory, counts);
+            LOG.info("cold keys are now read in batches");
+            return running;
+        } catch (IOException e) {
+            return unavailable(PointReaderState.NO_AIO, e.toString());
+        } catch (StorageException | VirtualMachineError e) {
+            throw e;
+        } catch (RuntimeException | Error e) { // JNA throws a plain Error if it finds another version of itself
+            return unavailable(PointReaderState.NO_LIBRARY, e.toString());
+        }
+    }
+
+    private @Nullable PointReader unavailable(PointReaderState why, String detail) {
+        if (state != why) {
+            LOG.warn(
+                    "cannot read cold keys in batches, so they take more CPU time reason={} detail=\"{}\"",
+                    why.name().toLowerCase(Locale.ROOT),
+                    detail);
+        }
+        state = why;
+        reviewsUntilRetry = RETRY_REVIEWS;
+        return null;
+    }
+
+    /** Lookups that begin afterwards end at once, so its outdated view answers none of them. */
+    private void stop() {
+        PointReader reader = running;
+        if (reader != null) {
+            try {
+                reader.close();
+            } finally {
+                running = null;
+            }
+        }
+    }
+
+    void stats(Map<String, Long> stats) {
+        counts.stats(stats);
+        PointReader reader = running;
+        stats.put("point_open_files", reader == null ? 0L : reader.openFiles());
+        memoryStats(stats);
+    }
+
+    void memoryStats(Map<String, Long> stats) {
+        PointReader reader = running;
+        stats.put("point_cache_bytes", 0L);
+        if (reader != null) {
+            reader.memoryStats(stats);
+        }
+    }
+
+    synchronized void close() {
+        isClosed = true;
+        stop();
+    }
+}

@@ -1,0 +1,95 @@
+package io.cairn.engine.rows.rocks;
+
+import com.sun.jna.Function;
+import com.sun.jna.Memory;
+import com.sun.jna.NativeLibrary;
+import com.sun.jna.Pointer;
+import io.cairn.engine.budget.OpenFiles;
+import io.cairn.engine.rows.StorageException;
+import org.rocksdb.Cache;
+import org.rocksdb.MutableDBOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of an open database's block cache and open files that the point reader has instead, on Linux.
+ *
+ * <p>RocksDB's Java API cannot change the capacity of a cache. Its library also has the C API, and both represent a cache as
+ * a pointer to a {@code shared_ptr}.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+public final class LentResources {
+    private static final Logger LOG = LoggerFactory.getLogger(LentResources.class);
+
+    /** The size of {@code Dl_info}, whose first field is the path of a library. */
+    private static final int LIBRARY_INFO_BYTES = 32;
+
+    private final RocksDatabase database;
+    private final Function setCapacity;
+
+    /** @throws LinkageError if the function cannot be found */
+    public LentResources(RocksDatabase database) {
+        this.database = database;
+        String[] library = new String[1];
+        database.whileOpen(() -> library[0] = library(database.tuning().cache()));
+        this.setCapacity = NativeLibrary.getInstance(library[0]).getFunction("rocksdb_cache_set_capacity");
+    }
+
+    /** A program that embeds the server may have loaded another RocksDB. The right one has the cache's virtual methods. */
+    private static String library(Cache cache) {
+        Pointer methods = new Pointer(cache.getNativeHandle()).getPointer(0).getPointer(0);
+        try (Memory info = new Memory(LIBRARY_INFO_BYTES)) {
+            if (NativeLibrary.getProcess().getFunction("dladdr").invokeInt(new Object[] {methods, info}) == 0) {
+                throw new UnsatisfiedLinkError("cannot find RocksDB's library");
+            }
+            return info.getPointer(0).getString(0);
+        }
+    }
+
+    /** Leaves the cache this much beside its pinned blocks, and returns their size. */
+    public long limitCache(long unpinnedBytes) {
+        long[] pinnedBytes = new long[1];
+        database.whileOpen(() -> pinnedBytes[0] = database.tuning().cache().getPinnedUsage());
+        if (!database.isCacheHeld()) {
+            set(unpinnedBytes + pinnedBytes[0]);
+        }
+        return pinnedBytes[0];
+    }
+
+    /** The number of files that the point reader may keep open. Without a limit of its own, the database loses none. */
+    public int openFiles() {
+        int limit = database.tuning().options().maxOpenFiles();
+        return limit == -1 ? OpenFiles.ofProcess().forStore() : limit / 2;
+    }
+
+    /** Makes the database leave those {@link #openFiles} unused. */
+    public void takeOpenFiles() {
+        limitOpenFiles(database.tuning().options().maxOpenFiles() - openFiles());
+    }
+
+    /** Gives the database the limits with which it was opened. */
+    public void giveBack() {
+        set(database.tuning().options().blockCacheBytes());
+        limitOpenFiles(database.tuning().options().maxOpenFiles());
+    }
+
+    private void limitOpenFiles(int files) {
+        if (database.tuning().options().maxOpenFiles() == -1) {
+            return;
+        }
+        try {
+            database.work(
+                    "set its options",
+                    open -> open.setDBOptions(
+                            MutableDBOptions.builder().setMaxOpenFiles(files).build()));
+        } catch (StorageException e) {
+            LOG.debug("cannot save the limit on open files, which applies nevertheless", e);
+        }
+    }
+
+    private void set(long bytes) {
+        database.whileOpen(() ->
+                setCapacity.invokeVoid(new Object[] {database.tuning().cache().getNativeHandle(), bytes}));
+    }
+}
