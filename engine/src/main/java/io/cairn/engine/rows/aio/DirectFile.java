@@ -27,7 +27,7 @@ public record DirectFile(int descriptor) implements AutoCloseable {
         }
     }
 
-    /** Reads that have been submitted are not affected. */
+    /** Reads that have been submitted are not affected. Call it only once, because the descriptor is then reused. */
     @Override
     public void close() {
         SystemCall.CLOSE.call(descriptor, 0, 0, 0, 0);

@@ -9,7 +9,7 @@ import java.nio.ByteOrder;
  * Anonymous memory that is aligned to a page, and takes no physical memory until it is written. Unlike a direct buffer,
  * it can be returned to the system at once, even while other threads read it.
  *
- * <p><i>Thread-safe.</i> No thread may access it after {@link #close}.
+ * <p><i>Thread-safe.</i> No thread may access its buffer after {@link #close}.
  */
 public final class Pages implements AutoCloseable {
     private static final int READ_AND_WRITE = 3;
@@ -18,6 +18,7 @@ public final class Pages implements AutoCloseable {
 
     private final long address;
     private final ByteBuffer buffer;
+    private boolean isClosed; // guarded by this
 
     /** Maps memory that reads as zeros. */
     public Pages(int bytes) throws IOException {
@@ -35,12 +36,18 @@ public final class Pages implements AutoCloseable {
     }
 
     /** Frees the physical memory. The content becomes zeros. */
-    public void discard() {
-        SystemCall.MADVISE.call(address, buffer.capacity(), MADV_DONTNEED, 0, 0);
+    public synchronized void discard() {
+        if (!isClosed) {
+            SystemCall.MADVISE.call(address, buffer.capacity(), MADV_DONTNEED, 0, 0);
+        }
     }
 
+    /** Only the first call has an effect, because the address can then belong to another mapping. */
     @Override
-    public void close() {
-        SystemCall.MUNMAP.call(address, buffer.capacity(), 0, 0, 0);
+    public synchronized void close() {
+        if (!isClosed) {
+            isClosed = true;
+            SystemCall.MUNMAP.call(address, buffer.capacity(), 0, 0, 0);
+        }
     }
 }

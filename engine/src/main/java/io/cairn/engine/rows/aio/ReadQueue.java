@@ -54,7 +54,7 @@ public final class ReadQueue<T> implements AutoCloseable {
     private static final int ONE = NO_TIME + 2 * Long.BYTES;
     private static final int OUTPUT = ONE + Long.BYTES;
 
-    /** Receives the reads that have ended. */
+    /** Receives the reads that have ended. It may neither throw nor submit reads. */
     @FunctionalInterface
     public interface Receiver<T> {
         /** @param at the position of the bytes in {@link #buffer} during this call, or -1 if the read has failed */
@@ -117,6 +117,9 @@ public final class ReadQueue<T> implements AutoCloseable {
     public void add(T owner, DirectFile file, long offset, int bytes) {
         int units = units(offset, bytes);
         int unit = freeUnits(units);
+        if (unit < 0 || pending == MAX_READS || offset < 0 || bytes <= 0 || bytes > MAX_READ_BYTES) {
+            throw new IllegalArgumentException("there is no room for " + bytes + " bytes at offset " + offset);
+        }
         int skipped = (int) offset & (alignment - 1);
         int control = CONTROLS + unit * CONTROL_BYTES;
         reads.set(unit, new Read<>(owner, units, skipped, bytes));
@@ -203,6 +206,9 @@ public final class ReadQueue<T> implements AutoCloseable {
     @Override
     public void close() {
         synchronized (this) {
+            if (isClosed) {
+                return;
+            }
             isClosed = true;
         }
         SystemCall.IO_DESTROY.call(context, 0, 0, 0, 0);

@@ -28,6 +28,10 @@ enum SystemCall {
     static final boolean IS_ARM = "aarch64".equals(System.getProperty("os.arch"));
     static final int O_CLOEXEC = 0x80000;
 
+    /** Elsewhere, the same numbers mean other calls. */
+    private static final boolean ARE_KNOWN =
+            "Linux".equals(System.getProperty("os.name")) && (IS_ARM || "amd64".equals(System.getProperty("os.arch")));
+
     static {
         Native.register(SystemCall.class, NativeLibrary.getProcess());
     }
@@ -48,8 +52,11 @@ enum SystemCall {
         return result == -1 ? -Native.getLastError() : result;
     }
 
-    /** Like {@link #call}, but throws an error. */
+    /** Like {@link #call}, but throws an error. Every object of this package begins with such a call. */
     long checked(long a, long b, long c, long d, long e) throws IOException {
+        if (!ARE_KNOWN) {
+            throw new IOException("AIO needs Linux on x86-64 or ARM64");
+        }
         long result = call(a, b, c, d, e);
         if (result < 0) {
             throw new IOException(name().toLowerCase(Locale.ROOT) + " has failed with errno " + -result);
