@@ -61,19 +61,37 @@ public final class BlockCursor {
         int end = from + bytes - Integer.BYTES;
         require(end >= from);
         int footer = buffer.getInt(end);
-        require((footer & ~(HAS_BUCKETS | HAS_UNIFORM_KEYS | COUNT_MASK)) == 0);
         if ((footer & HAS_BUCKETS) != 0) {
             end -= Character.BYTES + buffer.getChar(end - Character.BYTES);
         }
         memory = buffer;
         kind = entries;
         start = from;
-        restarts = footer & COUNT_MASK;
+        restarts = restartCount(footer & ~HAS_BUCKETS);
         restartsAt = end - Integer.BYTES * restarts;
-        require(restarts > 0 && restartsAt >= from);
+        require(restartsAt >= from);
         at = from;
         keyBytes = 0;
         return this;
+    }
+
+    /** Moves before entries that fill a buffer, and that begin at a restart point. */
+    BlockCursor openEntries(ByteBuffer buffer, Kind entries) {
+        memory = buffer;
+        kind = entries;
+        start = 0;
+        restarts = 0;
+        restartsAt = buffer.limit();
+        at = 0;
+        keyBytes = 0;
+        return this;
+    }
+
+    /** Decodes the last four bytes of a block that has no hash index. */
+    static int restartCount(int footer) {
+        int count = footer & ~HAS_UNIFORM_KEYS;
+        require(count > 0 && count <= COUNT_MASK);
+        return count;
     }
 
     /** Moves to the first entry whose key is not below the given one, or returns false. */
@@ -140,6 +158,11 @@ public final class BlockCursor {
     /** The key of the entry, without the suffix of an internal key. */
     public byte[] key() {
         return Arrays.copyOf(key, keyBytes - kind.suffixBytes);
+    }
+
+    /** The length of that key. */
+    int keyLength() {
+        return keyBytes - kind.suffixBytes;
     }
 
     /** Whether the entry is a row with its whole value. */

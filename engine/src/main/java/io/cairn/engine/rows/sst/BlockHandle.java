@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.sst;
 
+import java.nio.ByteBuffer;
+
 /**
  * The place of a block in its file.
  *
@@ -21,5 +23,10 @@ public record BlockHandle(long offset, long bytes) {
     /** The offset after its trailer. */
     public long end() {
         return offset + bytes + TRAILER_BYTES;
+    }
+
+    /** Whether the trailer at a position belongs to a compressed block. */
+    static boolean isCompressed(ByteBuffer buffer, int trailer) {
+        return buffer.get(trailer) != 0;
     }
 }

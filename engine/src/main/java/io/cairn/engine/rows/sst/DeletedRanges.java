@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.sst;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
@@ -21,10 +22,11 @@ public final class DeletedRanges {
 
     private DeletedRanges() {}
 
-    static DeletedRanges of(BlockCursor tombstones) {
+    /** Merges ranges, each of which has its start as the key and its end as the value. */
+    static DeletedRanges of(List<Map.Entry<byte[], byte[]>> tombstones) {
         NavigableMap<byte[], byte[]> sorted = new TreeMap<>(Arrays::compareUnsigned);
-        while (tombstones.next()) {
-            sorted.merge(tombstones.key(), tombstones.value(), LATER);
+        for (Map.Entry<byte[], byte[]> tombstone : tombstones) {
+            sorted.merge(tombstone.getKey(), tombstone.getValue(), LATER);
         }
         DeletedRanges merged = new DeletedRanges();
         sorted.forEach((from, to) -> {

@@ -8,9 +8,12 @@ import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Immutable.</i>
  *
+ * @param filter null if there is none, or if it has only the prefixes of keys
  * @param indexKind the entries of the index, of its partitions, and of the top level of the filter
  */
 public record SstLayout(
@@ -39,12 +43,16 @@ public record SstLayout(
     private static final int BASE_CHECKSUM_AT = 9;
     private static final int METAINDEX_SIZE_AT = 13;
     private static final int VERSION_AT = 41;
+    private static final int MAGIC_AT = 45;
+    private static final long MAGIC = 0x88E241B785F4CFF7L;
     private static final int FORMAT_VERSION = 6;
     private static final int XXH3_CHECKSUM = 4;
     private static final int TYPE_FACTOR = 0x6B9083D9;
     private static final int MAX_METADATA_BYTES = 1 << 20;
     private static final String FILTER = "filter.rocksdb.BuiltinBloomFilter";
+    private static final Set<String> COMPRESSIONS = Set.of("NoCompression", "LZ4", "LZ4HC", "ZSTD");
     private static final byte[] ONE = {1};
+    private static final byte[] TRUE = {'1'};
     private static final byte[] WHOLE_INDEX = {0, 0, 0, 0};
     private static final byte[] PARTITIONED_INDEX = {2, 0, 0, 0};
 
@@ -58,12 +66,23 @@ public record SstLayout(
      */
     public record Part(BlockHandle block, boolean isPartitioned, long bytes) {}
 
-    /** Reads the metadata of a file. */
+    /** Reads the metadata of a file, whose blocks must be uncompressed or fit for a {@link Decompressor}. */
     public static SstLayout read(RandomAccessFile file) throws IOException {
+        return read(file, true);
+    }
+
+    /** Reads the metadata for a caller that decompresses no block. */
+    public static SstLayout readWithAnyCompression(RandomAccessFile file) throws IOException {
+        return read(file, false);
+    }
+
+    private static SstLayout read(RandomAccessFile file, boolean decompresses) throws IOException {
         long footerAt = file.length() - FOOTER_BYTES;
-        ByteBuffer footer = read(file, footerAt, FOOTER_BYTES);
-        if (footer.get(0) != XXH3_CHECKSUM || footer.getInt(VERSION_AT) != FORMAT_VERSION) {
-            throw new IllegalArgumentException("the file has another format version or checksum type");
+        ByteBuffer footer = bytes(file, footerAt, FOOTER_BYTES);
+        if (footer.get(0) != XXH3_CHECKSUM
+                || footer.getInt(VERSION_AT) != FORMAT_VERSION
+                || footer.getLong(MAGIC_AT) != MAGIC) {
+            throw new IllegalArgumentException("the file has another table type, format version or checksum type");
         }
         int base = footer.getInt(BASE_CHECKSUM_AT);
         long bytes = footer.getInt(METAINDEX_SIZE_AT);
@@ -73,15 +92,21 @@ public record SstLayout(
         byte[] indexType = required(properties, "rocksdb.block.based.table.index.type");
         boolean isPartitioned = Arrays.equals(indexType, PARTITIONED_INDEX);
         if (!(isPartitioned || Arrays.equals(indexType, WHOLE_INDEX))
-                || !Arrays.equals(properties.get("rocksdb.index.value.is.delta.encoded"), ONE)
-                || blocks.containsKey("rocksdb.compression_dict")) {
-            throw new IllegalArgumentException("the file has another kind of index, or a compression dictionary");
+                || !Arrays.equals(properties.get("rocksdb.index.value.is.delta.encoded"), ONE)) {
+            throw new IllegalArgumentException("the file has another kind of index");
         }
+        String compression = new String(required(properties, "rocksdb.compression"), StandardCharsets.US_ASCII);
+        if (decompresses && (!COMPRESSIONS.contains(compression) || blocks.containsKey("rocksdb.compression_dict"))) {
+            throw new IllegalArgumentException("the file has another compression, or a compression dictionary");
+        }
+        boolean filtersKeys = Arrays.equals(properties.get("rocksdb.block.based.table.whole.key.filtering"), TRUE);
         BlockHandle whole = blocks.get("full" + FILTER);
         BlockHandle filter = whole == null ? blocks.get("partitioned" + FILTER) : whole;
         return new SstLayout(
                 base,
-                filter == null ? null : new Part(filter, whole == null, number(properties, "rocksdb.filter.size")),
+                filter == null || !filtersKeys
+                        ? null
+                        : new Part(filter, whole == null, number(properties, "rocksdb.filter.size")),
                 new Part(required(blocks, "rocksdb.index"), isPartitioned, number(properties, "rocksdb.index.size")),
                 Arrays.equals(properties.get("rocksdb.index.key.is.user.key"), ONE)
                         ? BlockCursor.Kind.INDEX
@@ -98,7 +123,8 @@ public record SstLayout(
     public DeletedRanges deletedRanges(RandomAccessFile file) throws IOException {
         return rangeTombstones == null
                 ? DeletedRanges.NONE
-                : DeletedRanges.of(metadata(file, baseChecksum, rangeTombstones, BlockCursor.Kind.ROWS));
+                : DeletedRanges.of(
+                        metadata(file, baseChecksum, rangeTombstones, BlockCursor.Kind.ROWS, BlockCursor::value));
     }
 
     /** Whether a block and its trailer, which are at a position in a little-endian buffer, match their checksum. */
@@ -118,8 +144,8 @@ public record SstLayout(
     private static <T> Map<String, T> named(
             RandomAccessFile file, int base, BlockHandle block, Function<BlockCursor, T> value) throws IOException {
         Map<String, T> entries = new HashMap<>();
-        for (BlockCursor cursor = metadata(file, base, block, BlockCursor.Kind.NAMES); cursor.next(); ) {
-            entries.put(new String(cursor.key(), StandardCharsets.US_ASCII), value.apply(cursor));
+        for (Map.Entry<byte[], T> entry : metadata(file, base, block, BlockCursor.Kind.NAMES, value)) {
+            entries.put(new String(entry.getKey(), StandardCharsets.US_ASCII), entry.getValue());
         }
         return entries;
     }
@@ -141,20 +167,32 @@ public record SstLayout(
         return number;
     }
 
-    private static BlockCursor metadata(RandomAccessFile file, int base, BlockHandle block, BlockCursor.Kind kind)
+    /** Reads the entries of a block. Keys that share long prefixes could take far more memory than the block has. */
+    private static <T> List<Map.Entry<byte[], T>> metadata(
+            RandomAccessFile file, int base, BlockHandle block, BlockCursor.Kind kind, Function<BlockCursor, T> value)
             throws IOException {
         if (block.bytes() > MAX_METADATA_BYTES) {
             throw new IllegalArgumentException("a block of metadata has " + block.bytes() + " bytes");
         }
         int bytes = (int) block.bytes();
-        ByteBuffer stored = read(file, block.offset(), bytes + BlockHandle.TRAILER_BYTES);
-        if (!isIntact(base, block, stored, 0) || Decompressor.isCompressed(stored, 0, bytes)) {
+        ByteBuffer stored = bytes(file, block.offset(), bytes + BlockHandle.TRAILER_BYTES);
+        if (!isIntact(base, block, stored, 0) || BlockHandle.isCompressed(stored, bytes)) {
             throw new IllegalArgumentException("a block of metadata is corrupt or compressed");
         }
-        return new BlockCursor().open(stored, 0, bytes, kind);
+        List<Map.Entry<byte[], T>> entries = new ArrayList<>();
+        long keyBytes = 0;
+        for (BlockCursor cursor = new BlockCursor().open(stored, 0, bytes, kind); cursor.next(); ) {
+            keyBytes += cursor.keyLength();
+            if (keyBytes > MAX_METADATA_BYTES) {
+                throw new IllegalArgumentException("the keys of a block of metadata are too long");
+            }
+            entries.add(Map.entry(cursor.key(), value.apply(cursor)));
+        }
+        return entries;
     }
 
-    private static ByteBuffer read(RandomAccessFile file, long offset, int bytes) throws IOException {
+    /** Reads a part of a file into a new little-endian buffer. */
+    static ByteBuffer bytes(RandomAccessFile file, long offset, int bytes) throws IOException {
         byte[] content = new byte[bytes];
         file.seek(offset);
         file.readFully(content);
