@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 
 /**
  * A model of a network volume, which the preloaded library {@code slow-disk.c} imposes on a server. Each server has a
@@ -33,6 +34,7 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
     private static final SlowDisk SLOW = new SlowDisk(1000, 1000, 0, 0);
 
     private static final String SOURCE = "slow-disk.c";
+    private static final String HEADER = "aio-reads.h";
 
     /** Parses {@code local}, {@code slow}, {@code capped} or {@code READ_MICROS:SYNC_MICROS:IOPS:MB}. */
     public static SlowDisk parse(String text) {
@@ -52,14 +54,19 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
 
     /** Puts a server on this disk from its next start. The library is compiled into the scratch directory. */
     public void attach(ServerProcess server, Scratch scratch) throws IOException, InterruptedException {
-        if (equals(LOCAL)) {
-            return;
+        if (!equals(LOCAL)) {
+            environment(scratch).forEach(server::environment);
         }
-        server.environment("LD_PRELOAD", library(scratch).toString())
-                .environment("SLOW_DISK_READ_MICROS", Long.toString(readMicros))
-                .environment("SLOW_DISK_SYNC_MICROS", Long.toString(syncMicros))
-                .environment("SLOW_DISK_IOPS", Long.toString(iops))
-                .environment("SLOW_DISK_BYTES", Long.toString(megabytesPerSecond * 1_000_000));
+    }
+
+    /** Returns the variables that put a process on this disk. */
+    Map<String, String> environment(Scratch scratch) throws IOException, InterruptedException {
+        return Map.of(
+                "LD_PRELOAD", library(scratch).toString(),
+                "SLOW_DISK_READ_MICROS", Long.toString(readMicros),
+                "SLOW_DISK_SYNC_MICROS", Long.toString(syncMicros),
+                "SLOW_DISK_IOPS", Long.toString(iops),
+                "SLOW_DISK_BYTES", Long.toString(megabytesPerSecond * 1_000_000));
     }
 
     /** From the server's next start, its syncs block for as long as the given file exists. */
@@ -74,13 +81,15 @@ public record SlowDisk(long readMicros, long syncMicros, long iops, long megabyt
         if (Files.exists(library)) {
             return library;
         }
-        Path source = library.resolveSibling(SOURCE);
-        try (InputStream in = SlowDisk.class.getResourceAsStream(SOURCE)) {
-            if (in == null) {
-                throw new FileNotFoundException("no " + SOURCE + " on the class path");
+        for (String name : List.of(SOURCE, HEADER)) {
+            try (InputStream in = SlowDisk.class.getResourceAsStream(name)) {
+                if (in == null) {
+                    throw new FileNotFoundException("no " + name + " on the class path");
+                }
+                Files.copy(in, library.resolveSibling(name));
             }
-            Files.copy(in, source);
         }
+        Path source = library.resolveSibling(SOURCE);
         Program.run("cc", "-O2", "-shared", "-fPIC", "-o", library, source, "-ldl", "-lpthread")
                 .orThrow();
         return library;

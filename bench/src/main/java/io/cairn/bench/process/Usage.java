@@ -12,7 +12,8 @@ import java.util.Locale;
  * <p><i>Immutable.</i>
  *
  * @param readBytes the bytes read from the disk
- * @param readCalls the number of read calls, including those that the page cache serves
+ * @param readCalls the number of read calls, including those that the page cache serves, but not the reads of
+ *     Linux AIO, which appear only in {@code readBytes}
  */
 public record Usage(long cpuNanos, long readBytes, long readCalls, long writtenBytes) {
     /** The usage of a process at its start. */

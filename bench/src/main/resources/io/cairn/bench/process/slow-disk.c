@@ -12,8 +12,9 @@
  *     SLOW_DISK_HANG_FILE     the path of a file; syncs block for as long as it exists
  *
  * Reads and writes share both caps. A read is charged for the bytes that the kernel fetched for it, so direct reads,
- * page cache misses and read-ahead count, and page cache hits do not. Writes are charged when their file descriptor is
- * synced. Data that is never synced, memory-mapped files and io_uring are not modelled.
+ * page cache misses and read-ahead count, and page cache hits do not. A read with Linux AIO is taken to be direct, and
+ * its event is delayed instead of its thread. Writes are charged when their file descriptor is synced.
+ * Data that is never synced, memory-mapped files and io_uring are not modelled.
  */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -28,18 +29,12 @@
 #include <time.h>
 #include <unistd.h>
 
-#define SECOND INT64_C(1000000000)
+#include "aio-reads.h"
+
 #define OPERATION_BYTES (256 * 1024)
 #define WRITEBACK_BYTES (8 * OPERATION_BYTES) /* A sync queues this much at a time, so that reads are interleaved. */
 #define BURST_NANOS (SECOND / 50)             /* An idle volume saves up this much of its caps. */
 #define MAX_DESCRIPTORS 65536
-
-/* The definition of a function that this library hides. */
-#define NEXT(name) ({ \
-    static void *_Atomic found; \
-    if (!found) found = dlsym(RTLD_NEXT, #name); \
-    (__typeof__(&name)) found; \
-})
 
 struct cap {
     int64_t per_second;
@@ -73,17 +68,24 @@ static int64_t reserve(struct cap *cap, int64_t amount, int64_t now) {
     return cap->busy_until > now ? cap->busy_until : now;
 }
 
-/* Blocks until the volume has served a request. */
-static void serve(int64_t bytes, int64_t latency_nanos) {
-    struct timespec time;
-    clock_gettime(CLOCK_MONOTONIC, &time);
-    int64_t now = time.tv_sec * SECOND + time.tv_nsec;
+/* Queues a request, and returns the time at which the volume has served it. */
+static int64_t schedule(int64_t bytes, int64_t latency_nanos, int64_t now) {
     pthread_mutex_lock(&lock);
     int64_t by_count = reserve(&operations, bytes > 0 ? (bytes - 1) / OPERATION_BYTES + 1 : 1, now);
     int64_t by_size = reserve(&bandwidth, bytes, now);
     pthread_mutex_unlock(&lock);
-    int64_t end = (by_count > by_size ? by_count : by_size) + latency_nanos;
-    time = (struct timespec) {.tv_sec = end / SECOND, .tv_nsec = end % SECOND};
+    return (by_count > by_size ? by_count : by_size) + latency_nanos;
+}
+
+static int64_t hold_read(const struct iocb *read, struct io_event *event) {
+    int64_t now = now_nanos();
+    return event->res > 0 ? schedule(event->res, read_nanos, now) - now : 0;
+}
+
+/* Blocks until the volume has served a request. */
+static void serve(int64_t bytes, int64_t latency_nanos) {
+    int64_t now = now_nanos(), end = schedule(bytes, latency_nanos, now);
+    struct timespec time = time_of(end);
     while (end > now && clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &time, NULL) == EINTR) {}
 }
 

@@ -18,6 +18,10 @@ import java.util.Objects;
 public final class PreloadedLibrary {
     private static final Path COMPILER = Path.of("/usr/bin/cc");
 
+    /** The directory of {@code aio-reads.h}, which the slow disk of the benchmarks uses too. */
+    private static final Path HEADERS =
+            Path.of(System.getProperty("cairn.root"), "bench/src/main/resources/io/cairn/bench/process");
+
     private PreloadedLibrary() {}
 
     /** Compiles the resource {@code name.c} into a directory, unless that has been done, and returns the library. */
@@ -34,6 +38,7 @@ public final class PreloadedLibrary {
                             "-shared",
                             "-fPIC",
                             "-pthread",
+                            "-I" + HEADERS,
                             "-o",
                             library.toString(),
                             source.toString(),

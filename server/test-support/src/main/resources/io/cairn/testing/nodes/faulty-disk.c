@@ -4,6 +4,7 @@
  * still complete before the others hang. The process reads its boot ID from the file $FAULTY_BOOT_ID, so that a test can
  * simulate a reboot. Four integers follow, for reads, writes, syncs and the standard output and error: the delay of each
  * call in milliseconds, or HANGS or FAILS. The file ends with a struct file_fault. See FaultyDisk.java.
+ * The faults of reads also apply to Linux AIO, where they delay or change the event, and block no thread.
  */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -19,6 +20,8 @@
 #include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "aio-reads.h"
 
 /* In the order of FaultyDisk.State. */
 enum { GOOD, HUNG, SYNCS_HUNG, FAILING, FULL, NEARLY_FULL };
@@ -61,6 +64,33 @@ static int is_affected(const char *path) {
     return state && strncmp(path, directory, strlen(directory)) == 0;
 }
 
+/* Returns whether a descriptor is that of an affected file, whose path it stores. */
+static int is_affected_file(int fd, char path[PATH_MAX]) {
+    char link[64];
+    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+    ssize_t length = readlink(link, path, PATH_MAX - 1);
+    path[length > 0 ? length : 0] = 0;
+    return is_affected(path);
+}
+
+static int has_file_fault(const char *path, int call, off64_t offset) {
+    return fault->error && fault->call == call && strstr(path, (const char *) fault->path_part)
+            && (!fault->end_offset || offset < fault->end_offset);
+}
+
+static int64_t hold_read(const struct iocb *read, struct io_event *event) {
+    char path[PATH_MAX];
+    if (!state || (!fault->error && !delays[READ]) || !is_affected_file(read->aio_fildes, path)) return 0;
+    if (has_file_fault(path, READ, read->aio_offset)) {
+        int error = fault->error;
+        if (error > 0) event->res = -error;
+        return error == HANGS ? UNDECIDED : 0;
+    }
+    int millis = delays[READ];
+    if (millis == FAILS) event->res = -EIO;
+    return millis == HANGS ? UNDECIDED : millis > 0 ? millis * (SECOND / 1000) : 0;
+}
+
 /* Delays a call. Returns 0, with errno set, if it must fail. */
 static int delay(int call) {
     int millis;
@@ -74,13 +104,9 @@ static int delay(int call) {
 static int admit_at(int fd, int call, off64_t offset) {
     if (state && call == WRITE && (fd == STDOUT_FILENO || fd == STDERR_FILENO)) return delay(LOG);
     if (!state || (!fault->error && !delays[call] && (*state == GOOD || call == READ))) return 1;
-    char link[64], path[PATH_MAX];
-    snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-    ssize_t length = readlink(link, path, sizeof path - 1);
-    path[length > 0 ? length : 0] = 0;
-    if (!is_affected(path)) return 1;
-    if (fault->error && fault->call == call && strstr(path, (const char *) fault->path_part)
-            && (!fault->end_offset || offset < fault->end_offset)) {
+    char path[PATH_MAX];
+    if (!is_affected_file(fd, path)) return 1;
+    if (has_file_fault(path, call, offset)) {
         int error;
         while ((error = fault->error) == HANGS) usleep(1000);
         if (error) errno = error;
@@ -103,7 +129,7 @@ static int admit(int fd, int call) {
 }
 
 ssize_t pread64(int fd, void *bytes, size_t count, off64_t offset) {
-    return admit_at(fd, READ, offset) ? syscall(SYS_pread64, fd, bytes, count, offset) : -1;
+    return admit_at(fd, READ, offset) ? NEXT(syscall)(SYS_pread64, fd, bytes, count, offset) : -1;
 }
 
 ssize_t pread(int fd, void *bytes, size_t count, off_t offset) {
@@ -111,19 +137,19 @@ ssize_t pread(int fd, void *bytes, size_t count, off_t offset) {
 }
 
 ssize_t sendfile64(int to, int from, off64_t *offset, size_t count) {
-    return admit(from, READ) ? syscall(SYS_sendfile, to, from, offset, count) : -1;
+    return admit(from, READ) ? NEXT(syscall)(SYS_sendfile, to, from, offset, count) : -1;
 }
 
 ssize_t write(int fd, const void *bytes, size_t count) {
-    return admit(fd, WRITE) ? syscall(SYS_write, fd, bytes, count) : -1;
+    return admit(fd, WRITE) ? NEXT(syscall)(SYS_write, fd, bytes, count) : -1;
 }
 
 ssize_t writev(int fd, const struct iovec *parts, int count) {
-    return admit(fd, WRITE) ? syscall(SYS_writev, fd, parts, count) : -1;
+    return admit(fd, WRITE) ? NEXT(syscall)(SYS_writev, fd, parts, count) : -1;
 }
 
 ssize_t pwrite64(int fd, const void *bytes, size_t count, off64_t offset) {
-    return admit(fd, WRITE) ? syscall(SYS_pwrite64, fd, bytes, count, offset) : -1;
+    return admit(fd, WRITE) ? NEXT(syscall)(SYS_pwrite64, fd, bytes, count, offset) : -1;
 }
 
 ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset) {
@@ -131,11 +157,11 @@ ssize_t pwrite(int fd, const void *bytes, size_t count, off_t offset) {
 }
 
 int fsync(int fd) {
-    return admit(fd, SYNC) ? syscall(SYS_fsync, fd) : -1;
+    return admit(fd, SYNC) ? NEXT(syscall)(SYS_fsync, fd) : -1;
 }
 
 int fdatasync(int fd) {
-    return admit(fd, SYNC) ? syscall(SYS_fdatasync, fd) : -1;
+    return admit(fd, SYNC) ? NEXT(syscall)(SYS_fdatasync, fd) : -1;
 }
 
 int statvfs64(const char *path, struct statvfs64 *volume) {
