@@ -3,7 +3,9 @@ package io.cairn.bench.process;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -16,10 +18,17 @@ import org.jspecify.annotations.Nullable;
  * @param checkout the checkout of Cairn, or null
  * @param program the executable of Redis or Valkey, or null
  * @param options additional command line arguments
+ * @param environment additional environment variables
  */
 public record Product(
-        String name, @Nullable Path checkout, @Nullable String program, List<String> options) {
+        String name,
+        @Nullable Path checkout,
+        @Nullable String program,
+        List<String> options,
+        Map<String, String> environment) {
     public static final Product KVROCKS = new Product("kvrocks", null, null, List.of());
+
+    private static final String JAVA_OPTIONS = "CAIRN_JAVA_OPTS";
 
     /** The memory that the caches of Kvrocks are sized for if there is no limit. */
     private static final long DEFAULT_MEGABYTES = 1024;
@@ -38,6 +47,10 @@ public record Product(
 
     /** Kvrocks reads on its event loops, so it needs one for each read in flight. */
     private static final int SLOW_DISK_WORKERS = 64;
+
+    public Product(String name, @Nullable Path checkout, @Nullable String program, List<String> options) {
+        this(name, checkout, program, options, Map.of());
+    }
 
     /** Returns this checkout. */
     public static Product cairn(String name) {
@@ -60,7 +73,7 @@ public record Product(
     }
 
     public Product named(String other) {
-        return new Product(other, checkout, program, options);
+        return new Product(other, checkout, program, options, environment);
     }
 
     /** Lets Redis log its writes as Cairn does, in an AOF that is synced every second and never rewritten. */
@@ -77,7 +90,20 @@ public record Product(
                 name,
                 checkout,
                 program,
-                Stream.concat(options.stream(), Stream.of(more)).toList());
+                Stream.concat(options.stream(), Stream.of(more)).toList(),
+                environment);
+    }
+
+    public Product withVariable(String variable, String value) {
+        Map<String, String> variables = new HashMap<>(environment);
+        variables.put(variable, value);
+        return new Product(name, checkout, program, options, Map.copyOf(variables));
+    }
+
+    /** Adds an option for Cairn's JVM to those that it inherits from this process. */
+    public Product withJavaOption(String option) {
+        String others = environment.getOrDefault(JAVA_OPTIONS, System.getenv().getOrDefault(JAVA_OPTIONS, ""));
+        return withVariable(JAVA_OPTIONS, (others + " " + option).strip());
     }
 
     public Product forSlowDisk() {
@@ -122,6 +148,7 @@ public record Product(
             port = ServerProcess.freePort();
         }
         ServerProcess server = ServerProcess.peer(name, executable, directory, port, arguments.toArray(String[]::new));
+        environment.forEach(server::environment);
         return megabytes == 0 ? server : server.within(MemoryLimit.of("cairn-bench-" + port, megabytes << 20));
     }
 

@@ -58,6 +58,12 @@ record SustainedContent(ReportData data) {
             row(table, "", mix(PEAK_SIZE, kind), FigureFile.FILES);
             row(table, "", fixedRate("p50 in ms", kind), FigureFile.P50);
             row(table, "", fixedRate("p99 in ms", kind), FigureFile.P99);
+            for (String reads : List.of("reads", "reads without pipelines")) {
+                Workload row = data.workload("only " + reads + ", per second", "sustained-" + kind, reads);
+                if (row.find(CAIRN, FigureFile.RATE).isPresent()) {
+                    row(table, "", row, FigureFile.RATE);
+                }
+            }
         }
         return "![Requests per second of Cairn and Kvrocks in each of ten minutes](sustained.svg)\n\n"
                 + table.markdown();

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Compares the servers on the data of applications. Each server starts once for all workloads on a dataset.
@@ -20,21 +19,15 @@ record Applications(Testbed testbed, SlowDisk disk, long megabytes, Node.Clients
     /** The longest warm-up of a workload that resembles the one before it. */
     private static final int SHORT_WARMUP_SECONDS = 10;
 
-    /**
-     * Starts each server on a copy of its dataset, and runs a comparison.
-     *
-     * @param writer the checkout that writes the dataset for all of Cairn's servers, or null if each writes its own
-     */
-    void compare(ClientDataset data, @Nullable Product writer, Rotation.Comparison comparison)
-            throws IOException, InterruptedException {
-        String origin = writer == null ? "" : " written by " + writer.name();
+    /** Starts each server on a copy of its dataset, and runs a comparison. */
+    void compare(ClientDataset data, Rotation.Comparison comparison) throws IOException, InterruptedException {
+        String origin = testbed.options().writtenBy == null ? "" : " written by baseline";
         String title = text("%,d %s%s, %s disk", data.keys().count(), data.kind(), origin, disk);
         testbed.runTogether(title, () -> {
             List<Product> products = testbed.options().products();
             List<Path> directories = new ArrayList<>();
             for (Product product : products) {
-                directories.add(
-                        data.provide(testbed, writer != null && product.isCairn() ? writer : product, megabytes));
+                directories.add(data.provide(testbed, testbed.options().writer(product), megabytes));
             }
             if (testbed.options().onlyPrepares) {
                 return;

@@ -1,15 +1,12 @@
 package io.cairn.bench.scale;
 
 import io.cairn.bench.load.Distribution;
-import io.cairn.bench.process.Product;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.report.Benchmark;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -78,13 +75,6 @@ public final class ApplicationsCommand extends Benchmark {
     @Option(names = "--disk", split = ",", defaultValue = "local", description = "The disks: " + SlowDisk.FORMS)
     private List<SlowDisk> disks = List.of();
 
-    @Option(
-            names = "--written-by",
-            paramLabel = "CHECKOUT",
-            description = "Start Cairn on datasets that this checkout has written, as after an upgrade. They are kept"
-                    + " as those of the baseline.")
-    private @Nullable Path writtenBy;
-
     @Option(names = "--rounds", description = "Rounds of --seconds per workload and server.")
     private int rounds = 3;
 
@@ -129,7 +119,6 @@ public final class ApplicationsCommand extends Benchmark {
     @Override
     public Integer call() throws IOException, InterruptedException {
         validate();
-        Product writer = writtenBy == null ? null : Product.baseline(writtenBy);
         Node.Clients clients = new Node.Clients(connections, pipeline);
         boolean needsDatasets = parts.stream().anyMatch(part -> part != Part.HOT);
         try (Testbed testbed = new Testbed(options, output())) {
@@ -137,7 +126,7 @@ public final class ApplicationsCommand extends Benchmark {
                 Applications benchmark = new Applications(testbed, disk, testbed.megabytes(), clients, rounds);
                 for (DataKind kind : needsDatasets ? kinds : List.<DataKind>of()) {
                     ClientDataset data = new ClientDataset(kind, kind.keysIn(keys));
-                    benchmark.compare(data, writer, nodes -> run(benchmark, nodes, data));
+                    benchmark.compare(data, nodes -> run(benchmark, nodes, data));
                 }
                 if (parts.contains(Part.HOT) && !options.onlyPrepares) {
                     benchmark.hot(hotKeys, hotSizes);

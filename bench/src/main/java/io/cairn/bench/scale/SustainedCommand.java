@@ -7,6 +7,7 @@ import io.cairn.bench.report.Spread;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.LongAccumulator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,11 +25,27 @@ import picocli.CommandLine.Option;
                 + " Kvrocks: the rate of each round, write amplification, disk space, and latency at a fixed rate.")
 public final class SustainedCommand extends Benchmark {
     private static final Node.Clients PIPELINED = TextComparison.CLIENTS;
-    private static final int LATENCY_ROUNDS = 3;
+    private static final int SHORT_ROUNDS = 3;
     private static final int LATENCY_ATTEMPTS = 3;
 
     /** A server sustains a rate if it answers this share of the requests in every round. */
     private static final double SUSTAINED_SHARE = 0.95;
+
+    private enum Workload {
+        READS,
+        MIX
+    }
+
+    @Option(
+            names = "--workloads",
+            split = ",",
+            defaultValue = "reads,mix",
+            description = {
+                "They always run in this order.",
+                "reads: only GET or HGETALL, with and without pipelines, in three rounds of --seconds each.",
+                "mix: half such reads and half updates, and then their latency at a fixed rate."
+            })
+    private Set<Workload> workloads = Set.of();
 
     @Option(
             names = "--kinds",
@@ -40,7 +57,9 @@ public final class SustainedCommand extends Benchmark {
     @Option(names = "--keys", description = "Keys of 1 KB per dataset.")
     private long keys = 5_400_000;
 
-    @Option(names = "--rounds", description = "Rounds of --write-seconds. Those for the latency last --seconds.")
+    @Option(
+            names = "--rounds",
+            description = "Rounds of the mix, of --write-seconds. Those for the latency last --seconds.")
     private int rounds = 10;
 
     @Mixin
@@ -67,32 +86,52 @@ public final class SustainedCommand extends Benchmark {
 
     private void compare(Testbed testbed, TextDataset data) throws IOException, InterruptedException {
         TextComparison comparison = new TextComparison(testbed, data);
-        List<Product> products = comparison.products();
-        comparison.run(data.mix(), nodes -> {
-            nodes.run(1, node -> {
-                node.awaitKeyFilter();
-                return node.measure(PIPELINED, options.warmupSeconds(node.product()), data.mix());
-            });
-            List<List<Round>> results = nodes.run(rounds, node -> {
-                LongAccumulator peakBytes = new LongAccumulator(Math::max, 0);
-                Measurement requests = node.measure(
-                        PIPELINED,
-                        options.writeSeconds,
-                        data.mix(),
-                        () -> peakBytes.accumulate(
-                                Datasets.tableBytes(node.server().directory())));
-                testbed.print(node.product(), "round", "%s", requests);
-                return new Round(requests, peakBytes.get());
-            });
-            List<List<Measurement>> rates = results.stream()
-                    .map(own -> own.stream().map(Round::requests).toList())
-                    .toList();
-            nodes.print("mix", rates);
-            for (int i = 0; i < products.size(); i++) {
-                summarize(testbed, products.get(i), data, results.get(i));
+        comparison.run(workloads.contains(Workload.MIX) ? data.mix() : data.reads(), nodes -> {
+            nodes.run(1, node -> String.valueOf(node.awaitKeyFilter()));
+            if (workloads.contains(Workload.READS)) {
+                reads(nodes, data);
             }
-            atFixedRate(testbed, nodes, products, data, lowestMean(rates));
+            if (workloads.contains(Workload.MIX)) {
+                mix(testbed, nodes, comparison.products(), data);
+            }
         });
+    }
+
+    /** These come before any update, so that a server with a faster mix does not have more files to read. */
+    private void reads(Rotation nodes, TextDataset data) throws IOException, InterruptedException {
+        warmUp(nodes, data.reads());
+        Node.Clients unpipelined = new Node.Clients(PIPELINED.connections(), 1);
+        nodes.print("reads", nodes.run(SHORT_ROUNDS, node -> node.measure(PIPELINED, options.seconds, data.reads())));
+        nodes.print(
+                "reads without pipelines",
+                nodes.run(SHORT_ROUNDS, node -> node.measure(unpipelined, options.seconds, data.reads())));
+    }
+
+    private void warmUp(Rotation nodes, Traffic.Generator workload) throws IOException, InterruptedException {
+        nodes.run(1, node -> node.measure(PIPELINED, options.warmupSeconds(node.product()), workload));
+    }
+
+    private void mix(Testbed testbed, Rotation nodes, List<Product> products, TextDataset data)
+            throws IOException, InterruptedException {
+        warmUp(nodes, data.mix());
+        List<List<Round>> results = nodes.run(rounds, node -> {
+            LongAccumulator peakBytes = new LongAccumulator(Math::max, 0);
+            Measurement requests = node.measure(
+                    PIPELINED,
+                    options.writeSeconds,
+                    data.mix(),
+                    () -> peakBytes.accumulate(Datasets.tableBytes(node.server().directory())));
+            testbed.print(node.product(), "round", "%s", requests);
+            return new Round(requests, peakBytes.get());
+        });
+        List<List<Measurement>> rates = results.stream()
+                .map(own -> own.stream().map(Round::requests).toList())
+                .toList();
+        nodes.print("mix", rates);
+        for (int i = 0; i < products.size(); i++) {
+            summarize(testbed, products.get(i), data, results.get(i));
+        }
+        atFixedRate(testbed, nodes, products, data, lowestMean(rates));
     }
 
     private static void summarize(Testbed testbed, Product product, TextDataset data, List<Round> results) {
@@ -146,7 +185,7 @@ public final class SustainedCommand extends Benchmark {
     private List<List<Measurement>> withoutPipelines(Rotation nodes, TextDataset data, double perSecond)
             throws IOException, InterruptedException {
         Node.Clients clients = new Node.Clients(PIPELINED.connections(), 1, perSecond);
-        return nodes.run(LATENCY_ROUNDS, node -> node.measure(clients, options.seconds, data.mix()));
+        return nodes.run(SHORT_ROUNDS, node -> node.measure(clients, options.seconds, data.mix()));
     }
 
     static double lowestMean(List<List<Measurement>> byServer) {

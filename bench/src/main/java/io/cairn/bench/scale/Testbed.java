@@ -98,7 +98,7 @@ final class Testbed implements AutoCloseable {
         for (Product product : products) {
             attempt(product.name(), title, () -> {
                 if (dataset != null) {
-                    datasets.provide(product, dataset);
+                    directory(product, dataset);
                 }
                 if (!options.onlyPrepares) {
                     steps.run(product);
@@ -173,7 +173,7 @@ final class Testbed implements AutoCloseable {
     /** Starts a node on a copy of a dataset. */
     Node start(Product product, Loadable dataset, long megabytes, SlowDisk disk)
             throws IOException, InterruptedException {
-        return startOnCopy(product, datasets.provide(product, dataset), megabytes, disk);
+        return startOnCopy(product, directory(product, dataset), megabytes, disk);
     }
 
     /** Starts a node on a copy of a data directory. */
@@ -193,12 +193,12 @@ final class Testbed implements AutoCloseable {
     /** Starts a node on the kept dataset itself, which needs no space for a copy. The node must not add or delete keys. */
     Node startInPlace(Product product, Loadable dataset, long megabytes, SlowDisk disk)
             throws IOException, InterruptedException {
-        return startIn(product, datasets.provide(product, dataset), megabytes, disk);
+        return startIn(product, directory(product, dataset), megabytes, disk);
     }
 
     /** Returns the directory in which a dataset is kept. */
     Path directory(Product product, Loadable dataset) throws IOException, InterruptedException {
-        return datasets.provide(product, dataset);
+        return datasets.provide(options.writer(product), dataset);
     }
 
     Path newDirectory() throws IOException {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -43,6 +44,21 @@ final class TestbedOptions {
             paramLabel = "NAME=VALUE",
             description = "A directive for the servers of this checkout. May be repeated.")
     private Map<String, String> directives = new LinkedHashMap<>();
+
+    @Option(
+            names = "--variant",
+            paramLabel = "NAME=SETTING,...",
+            description = "Also measure this checkout, on the same dataset, with settings of these forms: a JVM option"
+                    + " such as -Dcairn.point.reads=0, java=HOME, or DIRECTIVE=VALUE. May be repeated.")
+    private Map<String, String> variants = new LinkedHashMap<>();
+
+    @Option(
+            names = "--written-by",
+            paramLabel = "CHECKOUT",
+            description = "Start Cairn on datasets that this checkout has written, as after an upgrade. They are kept"
+                    + " as those of the baseline.")
+    @Nullable
+    Path writtenBy;
 
     @Option(
             names = "--data",
@@ -93,10 +109,9 @@ final class TestbedOptions {
     List<Product> products() {
         List<Product> products = new ArrayList<>();
         if (servers.contains(Server.CAIRN) && !withoutCairn) {
-            List<String> arguments = new ArrayList<>();
-            directives.forEach((name, value) -> Collections.addAll(arguments, "--" + name, value));
-            products.add(new Product("cairn", Scratch.root(), null, arguments));
+            products.add(own());
         }
+        variants.forEach((name, settings) -> products.add(variant(name, settings)));
         if (baseline != null) {
             products.add(Product.baseline(baseline));
         }
@@ -104,5 +119,43 @@ final class TestbedOptions {
             products.add(Product.KVROCKS);
         }
         return products;
+    }
+
+    /** Returns the product that writes the datasets of a product, and after which they are named. */
+    Product writer(Product product) {
+        if (!product.isCairn() || (writtenBy == null && !variants.containsKey(product.name()))) {
+            return product;
+        }
+        Product writer = writtenBy == null ? own() : Product.baseline(writtenBy);
+        boolean isWriter =
+                writer.name().equals(product.name()) && Objects.equals(writer.checkout(), product.checkout());
+        return isWriter ? product : writer;
+    }
+
+    private Product own() {
+        List<String> arguments = new ArrayList<>();
+        directives.forEach((name, value) -> Collections.addAll(arguments, "--" + name, value));
+        return new Product("cairn", Scratch.root(), null, arguments);
+    }
+
+    private Product variant(String name, String settings) {
+        if (List.of("cairn", "baseline", "kvrocks").contains(name)) {
+            throw new IllegalArgumentException("a variant cannot be named " + name);
+        }
+        Product variant = own().named(name);
+        for (String setting : settings.split(",", -1)) {
+            String[] parts = setting.split("=", 2);
+            if (setting.startsWith("-")) {
+                variant = variant.withJavaOption(setting);
+            } else if (parts.length < 2) {
+                throw new IllegalArgumentException(
+                        "'" + setting + "' is not a JVM option, java=HOME or DIRECTIVE=VALUE");
+            } else if (parts[0].equals("java")) {
+                variant = variant.withVariable("CAIRN_JAVA_HOME", parts[1]);
+            } else {
+                variant = variant.with("--" + parts[0], parts[1]);
+            }
+        }
+        return variant;
     }
 }

@@ -24,8 +24,10 @@ record TextComparison(Testbed testbed, TextDataset data) {
     void run(Traffic.Generator workload, Rotation.Comparison comparison) throws IOException, InterruptedException {
         for (Product product : products()) {
             // Cairn's bulk load compresses all files. Kvrocks would move some to its last level uncompressed.
-            testbed.directory(
-                    product.isCairn() ? product : product.with("--rocksdb.compression_start_level", "0"), data);
+            Product writer = product.isCairn()
+                    ? withLz4(testbed.options().writer(product))
+                    : product.with("--rocksdb.compression_start_level", "0");
+            testbed.directory(writer, data);
         }
         new WorkerTrial(testbed, SlowDisk.LOCAL, testbed.megabytes(), CLIENTS, workload)
                 .compare(products(), data, comparison);
@@ -34,7 +36,7 @@ record TextComparison(Testbed testbed, TextDataset data) {
     /** Gives both servers the same algorithm, and Cairn's rule that the first two levels are not compressed. */
     private static Product withLz4(Product product) {
         if (product.options().contains("--rocksdb-compression")) {
-            return product; // --directive has chosen another
+            return product; // --directive may have chosen another
         }
         return product.isCairn()
                 ? product.with("--rocksdb-compression", "lz4")

@@ -67,11 +67,14 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
         new Load(writes, LOAD_PIPELINE, 0).complete("127.0.0.1", server.port(), 1, keys.count());
     }
 
-    /** Generates half reads of whole values and half updates, of uniformly chosen keys. */
+    /** Generates reads of whole values, of uniformly chosen keys. */
+    Traffic.Generator reads() {
+        return (sequence, random) -> read(keys.any(random));
+    }
+
+    /** Generates half such reads and half updates. */
     Traffic.Generator mix() {
-        return (sequence, random) -> random.nextBoolean()
-                ? Traffic.command(kind == Kind.HASHES ? "HGETALL" : "GET", keys.any(random))
-                : update(keys.any(random), random);
+        return (sequence, random) -> random.nextBoolean() ? read(keys.any(random)) : update(keys.any(random), random);
     }
 
     /** Generates updates of uniformly chosen keys. */
@@ -82,6 +85,10 @@ record TextDataset(Kind kind, Names keys) implements Loadable {
     /** Returns the number of updates that replace as many values or fields as the dataset has. */
     long updatesPerPass() {
         return keys.count() * (kind == Kind.HASHES ? DataKind.ELEMENTS : 1);
+    }
+
+    private byte[][] read(byte[] key) {
+        return Traffic.command(kind == Kind.HASHES ? "HGETALL" : "GET", key);
     }
 
     private byte[][] update(byte[] key, SplittableRandom random) {

@@ -184,6 +184,17 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void readsTextWithVariantsThatShareTheDataset() {
+        String printed = print("sustained --servers cairn --memory 0 --keys 500 --kinds sessions --workloads reads"
+                + " --seconds 1 --warmup 0 --variant other=-Dunused=1,appendfsync=no --data " + directory);
+        assertEquals(2, count(printed, "\\| reads .* ratio to other"), printed);
+        assertEquals(0, count(printed, "\\| mix "), printed);
+        assertEquals(
+                List.of("cairn_text-sessions-500"), List.of(directory.toFile().list()));
+    }
+
+    @Test
+    @Tag("full")
     void overwritesTextInPassesBesideKvrocks() {
         String printed = print("steady-state --memory 0 --keys 500 --passes 2 --warmup 0");
         assertEquals(4, count(printed, "\\| pass .* bytes written per byte of updates"), printed);
