@@ -40,6 +40,9 @@ tls:
   # An existing Secret with tls.crt, tls.key and ca.crt. If it is set, all ports except the metrics port use TLS.
   # The certificate must be valid for both server and client authentication.
   secretName: ""
+  # A DNS name in that certificate, which the nodes and the tools in the pods then require of every server. If it is
+  # empty, they accept any certificate from ca.crt, so set it if that CA also issues others.
+  serverName: ""
   # The directive tls-auth-clients.
   authClients: false
 

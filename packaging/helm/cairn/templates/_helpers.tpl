@@ -64,6 +64,13 @@ port {{ last . }}
 
 {{- define "cairn.conf" -}}
 {{ include "cairn.listener" (list . .Values.ports.client) }}
+{{- if .Values.tls.secretName }}
+# All pods share one certificate, which need not have their names.
+tls-check-hostname no
+{{- with .Values.tls.serverName }}
+tls-expected-peer-name {{ . }}
+{{- end }}
+{{- end }}
 # A subdirectory belongs to the server's user, unlike the root of the volume.
 dir /data/cairn
 # The kubelet and Prometheus connect to the pod's address.
@@ -104,8 +111,16 @@ networkaddress.cache.ttl=1
 networkaddress.cache.negative.ttl=1
 {{- end }}
 
-{{/* The options of a client in a pod: the cairn subcommands and valkey-cli. */}}
+{{/* The TLS options of the cairn subcommands in a pod. The shared certificate need not have the names of the pods. */}}
 {{- define "cairn.tlsOptions" -}}
+{{- if .Values.tls.secretName -}}
+{{ include "cairn.cliTlsOptions" . }}
+- {{ with .Values.tls.serverName }}--sni={{ . }}{{ else }}--no-check-hostname{{ end }}
+{{- end }}
+{{- end }}
+
+{{/* The TLS options that valkey-cli has too. */}}
+{{- define "cairn.cliTlsOptions" -}}
 {{- if .Values.tls.secretName -}}
 - --tls
 - --cacert

@@ -80,7 +80,7 @@ spec:
                 - -e
                 - -p
                 - {{ quote .Values.ports.sentinel }}
-                {{- include "cairn.tlsOptions" . | nindent 16 }}
+                {{- include "cairn.cliTlsOptions" . | nindent 16 }}
                 - sentinel
                 - ckquorum
                 - {{ quote .Values.sentinel.primaryName }}

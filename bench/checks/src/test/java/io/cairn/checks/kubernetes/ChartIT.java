@@ -182,7 +182,7 @@ class ChartIT {
     @Tag("full")
     void clusterLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "cluster", directory);
-                Application writer = install(release, "mode=cluster")) {
+                Application writer = install(release, "mode=cluster,tls.serverName=localhost")) {
             upgrade(release, writer);
             restartAll(release, writer);
             deletePrimaryVolume(release, writer);

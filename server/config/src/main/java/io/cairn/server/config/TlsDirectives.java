@@ -39,9 +39,10 @@ public final class TlsDirectives {
     public static final Directive CRL_FILE = SECTION.directive(Kind.TEXT, "tls-crl-file", "")
             .doc(
                     "CRLs in PEM, one for each issuing CA. A certificate is rejected if it is revoked or its issuer has no valid CRL. Empty disables the check.");
-    public static final Directive CHECK_HOST = SECTION.directive(Kind.YES_NO, "tls-check-hostname", "no")
+    public static final Directive CHECK_HOST = SECTION.directive(Kind.CHOICE, "tls-check-hostname", "auto")
+            .choices("auto", "yes", "no")
             .doc(
-                    "Whether outgoing connections (to the primary, to other nodes, from MIGRATE) verify that the certificate matches the host name or address.");
+                    "Whether outgoing connections (to the primary, to other nodes, from MIGRATE) verify that the certificate matches the host name or address. auto verifies a peer that is given by name, but not one that is given by IP address.");
     public static final Directive EXPECTED_PEER_NAME = SECTION.directive(Kind.TEXT, "tls-expected-peer-name", "")
             .doc(
                     "Names in quotes and separated by spaces, one of which the certificate of another server must have: on the cluster bus in both directions, and on other outgoing connections. They replace the check of the host name. Empty for any name.");

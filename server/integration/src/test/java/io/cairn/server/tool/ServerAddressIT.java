@@ -11,6 +11,7 @@ import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
@@ -80,6 +81,41 @@ class ServerAddressIT {
                     assertEquals("keeper", connection.call("ACL", "WHOAMI"));
                 }
             }
+        }
+    }
+
+    @Test
+    void sendsThePasswordOnlyToAServerWithTheExpectedName() throws Exception {
+        TestAuthority authority = new TestAuthority("CA");
+        authority.write(
+                directory,
+                "other",
+                authority.issue("other", Duration.ofDays(-1), Duration.ofDays(1), "other.example", null));
+        List<String> directives = new ArrayList<>(TestAuthority.directives(directory, "other"));
+        directives.addAll(List.of("--tls-port", port, "--tls-auth-clients", "no", "--requirepass", "secret"));
+        try (RunningServer server = RunningServer.inMemory(directives.toArray(String[]::new));
+                ServerSession client = address("-p", "" + server.port(), "-a", "secret", "--tls", "--insecure")
+                        .connect()) {
+            String login = "-p " + port + " -a secret --tls ";
+            String trusting = login + "--cacert " + file("ca.crt");
+            for (String words : List.of(trusting, trusting + " -h localhost", trusting + " --sni db.example")) {
+                assertRemedy("with --sni its name", words.split(" "));
+            }
+            assertRemedy("add --cacert", (login + "--no-check-hostname").split(" "));
+            assertTrue(client.call("INFO", "commandstats").contains("cmdstat_auth:calls=1,"));
+            for (String option : List.of("--sni=other.example", "--no-check-hostname", "--insecure")) {
+                try (ServerSession connection =
+                        address((trusting + " " + option).split(" ")).connect()) {
+                    assertEquals("PONG", connection.call("PING"), option);
+                }
+            }
+
+            // With --sni, a certificate for the address does not suffice.
+            authority.write(directory, "other", authority.issue("other"));
+            client.call("CONFIG", "SET", "tls-cert-file", file("other.crt"));
+            assertRemedy("db.example", (trusting + " --sni db.example").split(" "));
+            Files.writeString(directory.resolve("ca.crt"), new TestAuthority("Unrelated").pem());
+            assertRemedy("with --cacert", (trusting + " --no-check-hostname").split(" "));
         }
     }
 

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLEngine;
 
 /**
  * TLS for the command-line tools, which are clients and need no certificate of their own.
@@ -42,6 +43,22 @@ public final class ClientTls {
                     .replace(TlsDirectives.CERT_FILE.name() + " ", "--cert ")
                     .replace(TlsDirectives.KEY_FILE.name() + " ", "--key "));
         }
+    }
+
+    /**
+     * Creates the engine of a connection.
+     *
+     * @param name the host name or IP address of the server, and its server name indication
+     * @param verifiesName whether the server's certificate must be for that name
+     */
+    public static SSLEngine engine(SSLContext context, String name, int port, boolean verifiesName) {
+        SSLEngine engine = context.createSSLEngine(name, port);
+        engine.setUseClientMode(true);
+        ServerName.set(engine, name);
+        if (verifiesName) {
+            ServerName.verify(engine);
+        }
+        return engine;
     }
 
     private static SSLContext create(

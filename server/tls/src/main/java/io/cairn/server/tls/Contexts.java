@@ -33,6 +33,7 @@ final class Contexts {
     private final TlsProvider provider;
     private final List<ServerContexts> incoming = new ArrayList<>(); // those of provider first
     private final SslContext outgoing;
+    private final String checkHost;
     private final List<CertificateExpiry> expiries = new ArrayList<>();
 
     /**
@@ -99,8 +100,9 @@ final class Contexts {
                 .supportedBy(chosen)
                 .applyTo(chosen.client(client))
                 .trustManager(verifier.expecting(ExpectedNames.read(configuration)))
-                .endpointIdentificationAlgorithm(configuration.isYes(TlsDirectives.CHECK_HOST) ? "HTTPS" : null)
+                .endpointIdentificationAlgorithm(null) // decided for each connection
                 .build();
+        checkHost = configuration.text(TlsDirectives.CHECK_HOST);
         if (!OpenSsl.isAvailable()) {
             LOG.info(
                     "BoringSSL is not available; using the JDK for TLS reason={}",
@@ -172,6 +174,9 @@ final class Contexts {
     SSLEngine newClientEngine(ByteBufAllocator allocator, String host, int port) {
         SSLEngine engine = outgoing.newEngine(allocator, host, port);
         ServerName.set(engine, host);
+        if (checkHost.equals("yes") || (checkHost.equals("auto") && !ServerName.isAddress(host))) {
+            ServerName.verify(engine);
+        }
         return engine;
     }
 

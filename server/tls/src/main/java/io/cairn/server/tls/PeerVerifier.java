@@ -62,11 +62,15 @@ final class PeerVerifier extends X509ExtendedTrustManager {
 
     /**
      * The JDK offers host name verification only as part of a trust manager, so one is built that trusts just this
-     * certificate.
+     * certificate. It rejects every name with an underscore, which Docker Compose allows, so an exact match comes first.
      */
     private static void verifyHostName(X509Certificate leaf, String authType, SSLEngine engine)
             throws RejectedCertificateException {
         try {
+            if (CertificateNames.hosts(leaf).stream()
+                    .anyMatch(name -> !ServerName.isAddress(name) && name.equalsIgnoreCase(engine.getPeerHost()))) {
+                return;
+            }
             TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
             factory.init(new CertPathTrustManagerParameters(
                     new PKIXBuilderParameters(Set.of(new TrustAnchor(leaf, null)), null)));
@@ -87,7 +91,7 @@ final class PeerVerifier extends X509ExtendedTrustManager {
         }
     }
 
-    /** Only the command-line tools use sockets. Like redis-cli, they do not verify the host name. */
+    /** Neither the server nor the tools use TLS sockets. */
     @Override
     public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
             throws CertificateException {

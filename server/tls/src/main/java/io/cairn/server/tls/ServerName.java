@@ -22,9 +22,20 @@ final class ServerName extends SNIServerName {
         super(StandardConstants.SNI_HOST_NAME, host.getBytes(StandardCharsets.UTF_8));
     }
 
+    static boolean isAddress(String host) {
+        return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
+    }
+
+    /** Makes the handshake fail unless the certificate is for the host that the engine was created with. */
+    static void verify(SSLEngine engine) {
+        SSLParameters parameters = engine.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        engine.setSSLParameters(parameters);
+    }
+
     static void set(SSLEngine engine, String host) {
         String name = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
-        if (name.isEmpty() || NetUtil.isValidIpV4Address(name) || NetUtil.isValidIpV6Address(name)) {
+        if (name.isEmpty() || isAddress(name)) {
             return;
         }
         SSLParameters parameters = engine.getSSLParameters();

@@ -271,13 +271,26 @@ class ContextsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {AUTO, JDK})
-    void comparesHostNamesOnlyIfAsked(String provider) throws Exception {
+    void comparesHostNamesByDefaultAndAddressesIfAsked(String provider) throws Exception {
         authority.write(
                 directory,
                 "away",
                 authority.issue("away", Duration.ofDays(-1), Duration.ofDays(1), "away.example", null));
         Contexts server = contexts("away", provider);
-        assertEquals(null, shakeHands(server, contexts("client", provider)).ofClient());
+        Contexts usual = contexts("client", provider);
+        for (String host : List.of("127.0.0.1", "::1", "away.example", "AWAY.example", "away.example.")) {
+            assertEquals(null, shakeHands(server, usual, host).ofClient(), host);
+        }
+        for (String host : List.of("localhost", "near.example", "near_1")) {
+            Outcome outcome = shakeHands(server, usual, host);
+            assertTrue(String.valueOf(outcome.ofClient()).contains(host), host + " " + outcome);
+        }
+        Contexts lenient = contexts("client", provider, "--tls-check-hostname", "no");
+        assertEquals(null, shakeHands(server, lenient, "near.example").ofClient());
+        authority.write(
+                directory, "compose", authority.issue("db", Duration.ofDays(-1), Duration.ofDays(1), "db_1", null));
+        assertEquals(
+                null, shakeHands(contexts("compose", provider), usual, "db_1").ofClient());
         Contexts strict = contexts("client", provider, "--tls-check-hostname", "yes");
         for (String host : List.of("127.0.0.1", "near.example")) {
             Outcome outcome = shakeHands(server, strict, host);
@@ -383,7 +396,7 @@ class ContextsTest {
     /** The engines only write into buffers, so none of these names is resolved. */
     @Test
     void sendsEveryHostNameButNoAddress() throws Exception {
-        Contexts client = contexts("client", AUTO, "--tls-replication", "yes");
+        Contexts client = contexts("client", AUTO, "--tls-replication", "yes", "--tls-check-hostname", "no");
         Contexts server = contexts("server", AUTO);
         for (String host : List.of("redis-master", "shop_redis_1", "redis.shop.test")) {
             assertTrue(clientHello(client, host).contains((char) host.length() + host), host);

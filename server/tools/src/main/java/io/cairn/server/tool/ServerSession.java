@@ -87,7 +87,8 @@ public final class ServerSession implements Closeable {
             connection.close();
             Throwable reason = e.getCause() instanceof SSLException cause ? cause : e;
             String remedy = reason.getCause() instanceof CertificateException
-                    ? "give the CA of the server's certificate with --cacert"
+                    ? "give the CA of the server's certificate with --cacert, and with --sni its name if that is not "
+                            + host
                     : "check that this is its tls-port; " + tls.remedyIfDropped();
             throw new ToolException("TLS handshake failed with " + address + ": " + reason.getMessage(), remedy, e);
         }

@@ -6,14 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
-import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The TLS options of redis-cli. As there, the server's certificate is verified but its host name is not. */
+/** The TLS options of redis-cli. Unlike there, the host name in the server's certificate is verified too. */
 final class TlsOptions {
     @Option(names = "--tls", description = "Connect with TLS")
     private boolean isEnabled;
@@ -33,8 +31,17 @@ final class TlsOptions {
     @Option(names = "--key", paramLabel = "FILE", description = "Its private key")
     private String key = "";
 
-    @Option(names = "--sni", paramLabel = "HOST", description = "The server name indication")
+    @Option(
+            names = "--sni",
+            paramLabel = "HOST",
+            description =
+                    "The name that the certificate of every node must have, and the server name indication. Default: the node's host")
     private String serverName = "";
+
+    @Option(
+            names = "--no-check-hostname",
+            description = "Accept a certificate for any host from the CA in --cacert or --cacertdir")
+    private boolean acceptsAnyHost;
 
     @Option(names = "--insecure", description = "Do not verify the server's certificate")
     private boolean isInsecure;
@@ -58,6 +65,7 @@ final class TlsOptions {
         copy.certificate = certificate;
         copy.key = key;
         copy.serverName = serverName;
+        copy.acceptsAnyHost = acceptsAnyHost;
         copy.isInsecure = isInsecure;
         return copy;
     }
@@ -81,6 +89,9 @@ final class TlsOptions {
                         options.addAll(List.of(name, value));
                     }
                 });
+        if (acceptsAnyHost) {
+            options.add("--no-check-hostname");
+        }
         if (isInsecure) {
             options.add("--insecure");
         }
@@ -94,27 +105,22 @@ final class TlsOptions {
     /** Creates the client engine for a connection, or returns null without TLS. */
     synchronized @Nullable SSLEngine engine(String host, int port) throws IOException {
         if (!isEnabled) {
-            if (isInsecure || !(caFile + caDirectory + certificate + key + serverName).isEmpty()) {
+            if (isInsecure || acceptsAnyHost || !(caFile + caDirectory + certificate + key + serverName).isEmpty()) {
                 throw new ToolException(
-                        "--cacert, --cacertdir, --cert, --key, --sni and --insecure go with --tls", "add --tls");
+                        "--cacert, --cacertdir, --cert, --key, --sni, --no-check-hostname and --insecure go with --tls",
+                        "add --tls");
             }
             return null;
+        }
+        if (acceptsAnyHost && (caFile + caDirectory).isEmpty()) {
+            throw new ToolException(
+                    "--no-check-hostname would accept the certificate of any site from a public CA", "add --cacert");
         }
         if (context == null) {
             context = ClientTls.context(caFile, caDirectory, certificate, key, isInsecure);
         }
-        SSLEngine engine = context.createSSLEngine(host, port);
-        engine.setUseClientMode(true);
-        if (!serverName.isEmpty()) {
-            SSLParameters parameters = engine.getSSLParameters();
-            try {
-                parameters.setServerNames(List.of(new SNIHostName(serverName)));
-            } catch (IllegalArgumentException e) {
-                throw new ToolException("--sni " + serverName + " is not a host name", "give a DNS name", e);
-            }
-            engine.setSSLParameters(parameters);
-        }
-        return engine;
+        return ClientTls.engine(
+                context, serverName.isEmpty() ? host : serverName, port, !isInsecure && !acceptsAnyHost);
     }
 
     /**

@@ -83,7 +83,7 @@ class CairnTest {
                 .toList();
         assertTrue(connecting.size() >= 4, connecting::toString);
         String options =
-                "-h -p -s -a -u --user --pass --askpass --tls --cacert --cacertdir --cert --key --sni --insecure";
+                "-h -p -s -a -u --user --pass --askpass --tls --cacert --cacertdir --cert --key --sni --no-check-hostname --insecure";
         for (CommandSpec command : connecting) {
             assertTrue(command.optionsMap().keySet().containsAll(List.of(words(options))), command.qualifiedName());
         }
