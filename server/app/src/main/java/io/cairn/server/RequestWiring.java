@@ -47,6 +47,7 @@ final class RequestWiring {
                 clients.counters,
                 clients::table,
                 clients.users,
+                clients.accessLog,
                 clients.tls);
         info.derive(monitoring.health());
         CommandTable commands = new CommandTable(new CommandList(parts)

@@ -126,6 +126,13 @@ public final class Session implements Caller {
         return session;
     }
 
+    /** Creates the session of a request to the metrics port, which only logs in and appears in the ACL log. */
+    public static Session ofHttpRequest(String address, String localAddress, long nowMillis, Account defaultUser) {
+        Session session = commandless(0, null, address, localAddress, nowMillis);
+        session.reset(defaultUser);
+        return session;
+    }
+
     private static Session commandless(
             long id, @Nullable Channel channel, String address, String localAddress, long nowMillis) {
         return new Session(
@@ -319,6 +326,11 @@ public final class Session implements Caller {
 
     /** Whether the user may subscribe to the topic. */
     public boolean maySubscribe(Topic topic) {
+        return maySubscribe(account, topic);
+    }
+
+    /** Whether a user may subscribe to the topic. */
+    public static boolean maySubscribe(Account account, Topic topic) {
         return topic.kind() == Topic.Kind.MONITOR
                 || account.maySubscribe(topic.name(), topic.kind() == Topic.Kind.PATTERN);
     }

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -159,6 +160,60 @@ final class PortIT {
             client.succeed("CONFIG", "SET", "requirepass", "secret");
             assertStatus("200 OK", get(port, "/", basic("default:secret")));
         }
+    }
+
+    @Test
+    void statusPageShowsNamesOnlyToThoseWhoMayReadTheSlowLog() throws IOException {
+        int port = FreePort.find();
+        try (RunningServer server = RunningServer.inMemory("--metrics-port", Integer.toString(port));
+                RespClient client = new RespClient(server.port())) {
+            client.succeed("CLIENT", "SETNAME", "billing");
+            client.succeed("CONFIG", "SET", "slowlog-log-slower-than", "0");
+            client.succeed("SET", "session:token", "1");
+            client.succeed("CONFIG", "SET", "slowlog-log-slower-than", "-1");
+            assertNames(true, get(port, "/")); // which is cached from now on
+            client.succeed("ACL", "SETUSER", "default", "-slowlog");
+            assertNames(false, get(port, "/"));
+            client.succeed("ACL", "SETUSER", "default", "+slowlog", ">secret");
+            client.succeed("ACL", "SETUSER", "scraper", "on", ">word", "+info");
+
+            for (String path : List.of("/", "/login")) {
+                assertNames(true, get(port, path, basic("default:secret")));
+            }
+            for (String path : List.of("/", "/metrics", "/live", "/ready", "/primary", "/page.js")) {
+                assertNames(false, get(port, path));
+            }
+            assertTrue(get(port, "/").contains("<a href=login>"));
+            assertStatus("401 Unauthorized", get(port, "/login"));
+            assertEquals(List.of(), client.list("ACL", "LOG"));
+
+            assertNames(false, get(port, "/", basic("default:guess")));
+            assertStatus("401 Unauthorized", get(port, "/login", basic("default:guess")));
+            assertLogged(client, "count 2 reason auth context toplevel object AUTH username default");
+            assertNames(false, get(port, "/", basic("scraper:word")));
+            assertStatus("403 Forbidden", get(port, "/login", basic("scraper:word")));
+            assertLogged(client, "count 2 reason command context toplevel object slowlog|get username scraper");
+            client.succeed("ACL", "SETUSER", "scraper", "+slowlog|get");
+            assertNames(true, get(port, "/", basic("scraper:word")));
+            client.succeed("ACL", "DELUSER", "scraper");
+            assertNames(false, get(port, "/", basic("scraper:word")));
+        }
+    }
+
+    private static void assertNames(boolean areShown, String answer) {
+        assertStatus("200 OK", answer);
+        assertEquals(areShown, answer.contains("session:token"), answer);
+        assertEquals(areShown, answer.contains("billing"), answer);
+    }
+
+    private static void assertLogged(RespClient client, String start) throws IOException {
+        String entry = ((List<?>) client.list("ACL", "LOG", "1").get(0))
+                .stream()
+                        .map(field -> field instanceof byte[] bytes
+                                ? new String(bytes, StandardCharsets.UTF_8)
+                                : String.valueOf(field))
+                        .collect(Collectors.joining(" "));
+        assertTrue(entry.startsWith(start) && entry.contains(" addr=127.0.0.1:"), entry);
     }
 
     @Test

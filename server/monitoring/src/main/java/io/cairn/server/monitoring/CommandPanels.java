@@ -25,13 +25,15 @@ final class CommandPanels {
     private final Counters counters;
     private final CommandTable table;
     private final Html page;
+    private final boolean showsNames; // of keys and clients
 
     private record Usage(CommandTable.Entry entry, Counters.CommandTotal total) {}
 
-    CommandPanels(Counters counters, CommandTable table, Html page) {
+    CommandPanels(Counters counters, CommandTable table, Html page, boolean showsNames) {
         this.counters = counters;
         this.table = table;
         this.page = page;
+        this.showsNames = showsNames;
     }
 
     void add(long nowSeconds) {
@@ -86,12 +88,13 @@ final class CommandPanels {
         page.add("<div id=slowest>").table("Command", "Duration", "Time", "Client");
         for (CommandLog.Entry entry : slowest) {
             page.row(
-                    SlowCommand.text(table, entry.args()),
+                    SlowCommand.text(table, entry.args(), showsNames),
                     duration(entry.taken() / 1000.0),
                     time(entry.atSeconds()),
-                    entry.clientName().isEmpty() ? entry.address() : entry.clientName() + " " + entry.address());
+                    showsNames ? (entry.clientName() + " " + entry.address()).strip() : Units.NONE);
         }
         page.endTable().add("</div>");
-        page.element("p", "Values are omitted. SLOWLOG GET shows them.");
+        page.element(
+                "p", (showsNames ? "Values" : "Keys, values and clients") + " are omitted. SLOWLOG GET shows them.");
     }
 }

@@ -18,6 +18,7 @@ import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
+import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -119,8 +120,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
                 PAGE_SECONDS,
                 () -> send(request, Page.text(503, "timed out collecting metrics: the server is busy"), false));
         String path = request.uri().split("[?#]", 2)[0];
-        site.page(path, request.headers().get(HttpHeaderNames.AUTHORIZATION, ""))
-                .thenAccept(page -> from.executor().execute(() -> send(request, page, true)));
+        Visitor visitor = new Visitor(
+                request.headers().get(HttpHeaderNames.AUTHORIZATION, ""),
+                text(from.channel().remoteAddress()),
+                text(from.channel().localAddress()));
+        site.page(path, visitor).thenAccept(page -> from.executor().execute(() -> send(request, page, true)));
+    }
+
+    private static String text(@Nullable SocketAddress address) {
+        return address instanceof InetSocketAddress known ? NetUtil.toSocketAddressString(known) : "?:0";
     }
 
     private @Nullable Page refusal(HttpRequest request) {

@@ -1,10 +1,13 @@
 package io.cairn.server.monitoring;
 
+import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Account;
+import io.cairn.server.acl.Denial;
 import io.cairn.server.acl.Rights;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
-import io.cairn.server.stats.Counters;
+import io.cairn.server.command.connection.AccessLog;
+import io.cairn.server.session.Session;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
@@ -15,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * HTTP basic authentication (RFC 7617) against the ACL users. A user may read a page if the ACL allows the commands
- * that return the same information. Every request is checked, so a change to a user applies immediately.
+ * that return the same information. Every request is checked, so a change to a user applies immediately. Failures
+ * appear in the ACL log like those of other clients.
  *
  * <p>Users with {@code nopass} are refused. Otherwise the unmodified {@code default} user would admit everybody.
  *
@@ -26,34 +30,47 @@ final class Login {
 
     private final Users users;
     private final Supplier<CommandTable> table;
-    private final Counters counters;
+    private final AccessLog log;
+    private final Clock clock;
 
-    Login(Users users, Supplier<CommandTable> table, Counters counters) {
+    Login(Users users, Supplier<CommandTable> table, AccessLog log, Clock clock) {
         this.users = users;
         this.table = table;
-        this.counters = counters;
+        this.log = log;
+        this.clock = clock;
+    }
+
+    /** Whether a client that has not logged in may run the commands. */
+    boolean isOpenFor(List<String> commands) {
+        Account anybody = users.first();
+        return anybody.isOpen() && commands.stream().allMatch(command -> denial(anybody, command) == null);
     }
 
     /**
      * Returns the response that refuses a request, or null if it is allowed.
      *
-     * @param authorization the Authorization header; empty if there is none
      * @param commands the commands that the user must be allowed to run, as ACL rules name them
      */
     @Nullable
-    Page refusal(String authorization, List<String> commands) {
-        if (authorization.isEmpty()) {
+    Page refusal(Visitor visitor, List<String> commands) {
+        if (visitor.authorization().isEmpty()) {
             return Page.text(401, "authentication required: send the name and password of an ACL user");
         }
-        Account account = account(authorization);
+        Session session = Session.ofHttpRequest(
+                visitor.address(), visitor.localAddress(), clock.monotonicMillis(), users.first());
+        byte[] pair = pair(visitor.authorization());
+        int colon = new String(pair, StandardCharsets.ISO_8859_1).indexOf(':');
+        byte[] name = Arrays.copyOf(pair, Math.max(0, colon));
+        Account account = colon < 0 ? null : users.login(name, Arrays.copyOfRange(pair, colon + 1, pair.length));
         if (account == null || account.isOpen()) {
-            counters.failedLogins.increment();
+            log.failedLogin(session, "AUTH", new String(name, StandardCharsets.UTF_8));
             return Page.text(401, "invalid user name or password: use an enabled ACL user that has a password");
         }
-        Rights limits = account.limits();
+        session.login(account);
         for (String command : commands) {
-            if (limits != null && !allows(limits, command)) {
-                counters.deniedCommands.increment();
+            Denial denial = denial(account, command);
+            if (denial != null) {
+                log.denied(session, denial);
                 return Page.text(
                         403,
                         "this user may not run " + command.replace('|', ' ').toUpperCase(Locale.ROOT)
@@ -63,30 +80,33 @@ final class Login {
         return null;
     }
 
-    /** The user that the header authenticates; null if the header is malformed or the password is wrong. */
-    private @Nullable Account account(String authorization) {
+    /** The {@code user:password} of a header; empty if the header is malformed. */
+    private static byte[] pair(String authorization) {
         if (!authorization.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
-            return null;
+            return new byte[0];
         }
-        byte[] pair;
         try {
-            pair = Base64.getDecoder()
+            return Base64.getDecoder()
                     .decode(authorization.substring(SCHEME.length()).strip());
         } catch (IllegalArgumentException e) {
-            return null;
+            return new byte[0];
         }
-        int colon = new String(pair, StandardCharsets.ISO_8859_1).indexOf(':');
-        return colon < 0
-                ? null
-                : users.login(Arrays.copyOf(pair, colon), Arrays.copyOfRange(pair, colon + 1, pair.length));
     }
 
     /** Looks the command up by its declared name, which {@code rename-command} does not change. */
-    private boolean allows(Rights limits, String command) {
+    private @Nullable Denial denial(Account account, String command) {
+        Rights limits = account.limits();
+        if (limits == null) {
+            return null;
+        }
         byte[][] args = Arrays.stream(command.split("\\|"))
                 .map(word -> word.getBytes(StandardCharsets.US_ASCII))
                 .toArray(byte[][]::new);
-        return table.get().all().stream()
-                .anyMatch(entry -> entry.command().name().equals(command) && limits.denies(entry, args) == null);
+        for (CommandTable.Entry entry : table.get().all()) {
+            if (entry.command().name().equals(command)) {
+                return limits.denies(entry, args);
+            }
+        }
+        return new Denial(Denial.Reason.COMMAND, command.getBytes(StandardCharsets.US_ASCII), 0);
     }
 }

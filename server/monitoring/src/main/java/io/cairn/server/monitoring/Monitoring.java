@@ -4,6 +4,7 @@ import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -29,6 +30,9 @@ import org.slf4j.LoggerFactory;
  * Serves the monitoring pages. Pages that need INFO are rendered on a dedicated thread, which exits when it is idle,
  * and at most once per second regardless of the number of requests.
  *
+ * <p>The status page has two forms. Only a visitor who may run {@link #NAMES} sees the names of keys and clients. A
+ * browser sends a password only after a refusal, so the other form links to {@code /login}, which is refused without one.
+ *
  * <p><i>Thread-safe.</i>
  */
 public final class Monitoring implements Site, AutoCloseable {
@@ -41,6 +45,11 @@ public final class Monitoring implements Site, AutoCloseable {
     /** These need no login: load balancers often cannot send one, and the responses contain only problem codes. */
     private static final Set<String> PROBES = Set.of("/live", "/ready", "/primary");
 
+    /** The commands that return what the complete status page shows. */
+    private static final List<String> NAMES = List.of("info", "slowlog|get");
+
+    private static final String LOGIN = "/login";
+
     /** A cached page and the time at which it was requested. */
     private record CachedPage(long atNanos, CompletableFuture<Page> page) {}
 
@@ -52,8 +61,17 @@ public final class Monitoring implements Site, AutoCloseable {
     private final History history;
     private final Login login;
     private final MonitoringPort port;
-    private final Map<String, Supplier<Page>> renderers =
-            Map.of("/", this::status, "/metrics", this::metrics, "/ready", this::ready, "/primary", this::primary);
+    private final Map<String, Supplier<Page>> renderers = Map.of(
+            "/",
+            () -> status(false),
+            LOGIN,
+            () -> status(true),
+            "/metrics",
+            this::metrics,
+            "/ready",
+            this::ready,
+            "/primary",
+            this::primary);
     private final Map<String, CachedPage> cache = new ConcurrentHashMap<>();
     private final ThreadPoolExecutor renderThread = new ThreadPoolExecutor(
             1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16), task -> Threads.create("metrics", task));
@@ -67,6 +85,7 @@ public final class Monitoring implements Site, AutoCloseable {
             Counters counters,
             Supplier<CommandTable> table,
             Users users,
+            AccessLog accessLog,
             Tls tls) {
         this.configuration = configuration;
         this.info = info;
@@ -74,7 +93,7 @@ public final class Monitoring implements Site, AutoCloseable {
         this.counters = counters;
         this.table = table;
         history = new History(counters);
-        login = new Login(users, table, counters);
+        login = new Login(users, table, accessLog, counters.clock);
         renderThread.allowCoreThreadTimeOut(true);
         port = new MonitoringPort(configuration, tls, this, this::eachMinute);
     }
@@ -102,15 +121,17 @@ public final class Monitoring implements Site, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Page> page(String path, String authorization) {
-        if (configuration.isYes(Directives.METRICS_LOGIN) && !PROBES.contains(path)) {
-            // The status page shows key names from the slow log.
-            Page refusal =
-                    login.refusal(authorization, path.equals("/") ? List.of("info", "slowlog|get") : List.of("info"));
-            if (refusal != null) {
-                return CompletableFuture.completedFuture(refusal);
-            }
+    public CompletionStage<Page> page(String path, Visitor visitor) {
+        boolean isStatus = path.equals("/") || path.equals(LOGIN);
+        if (path.equals(LOGIN) || (configuration.isYes(Directives.METRICS_LOGIN) && !PROBES.contains(path))) {
+            Page refusal = login.refusal(visitor, isStatus ? NAMES : List.of("info"));
+            return refusal == null ? page(isStatus ? LOGIN : path) : CompletableFuture.completedFuture(refusal);
         }
+        boolean showsNames = isStatus && (login.isOpenFor(NAMES) || login.refusal(visitor, NAMES) == null);
+        return page(showsNames ? LOGIN : path);
+    }
+
+    private CompletionStage<Page> page(String path) {
         if (path.equals("/live")) {
             return CompletableFuture.completedFuture(Page.text(200, "alive"));
         }
@@ -174,11 +195,11 @@ public final class Monitoring implements Site, AutoCloseable {
         return isPrimary ? Page.text(200, "primary") : Page.text(503, "not primary");
     }
 
-    private Page status() {
+    private Page status(boolean showsNames) {
         InfoValues now = snapshot();
         long nowMillis = counters.clock.monotonicMillis();
         history.note(now, nowMillis);
-        return Page.of(Page.HTML, new StatusPage(now, history, counters, table.get(), nowMillis).text());
+        return Page.of(Page.HTML, new StatusPage(now, history, counters, table.get(), nowMillis, showsNames).text());
     }
 
     @Override

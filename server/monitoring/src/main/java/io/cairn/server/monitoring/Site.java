@@ -5,10 +5,6 @@ import java.util.concurrent.CompletionStage;
 /** Maps the paths of the monitoring port to pages. */
 @FunctionalInterface
 interface Site {
-    /**
-     * The page at a path. The stage never completes exceptionally. This runs on the port's thread and must not block.
-     *
-     * @param authorization the request's Authorization header; empty if there is none
-     */
-    CompletionStage<Page> page(String path, String authorization);
+    /** The page at a path. The stage never completes exceptionally. This runs on the port's thread and must not block. */
+    CompletionStage<Page> page(String path, Visitor visitor);
 }

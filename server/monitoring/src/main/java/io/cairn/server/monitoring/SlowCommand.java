@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Formats a slow command with its name and keys only, because readers of the status page may not be authenticated. */
+/** Formats a slow command with its name and at most its keys, because values do not belong on a page that others may see. */
 final class SlowCommand {
     private static final int MAX_KEYS = 4;
     private static final int MAX_CHARS = 64;
 
     private SlowCommand() {}
 
-    static String text(CommandTable table, List<byte[]> arguments) {
+    static String text(CommandTable table, List<byte[]> arguments, boolean showsKeys) {
         byte[][] args = arguments.toArray(new byte[0][]);
         CommandTable.@Nullable Entry entry = table.find(args);
         if (entry == null) {
@@ -23,7 +23,7 @@ final class SlowCommand {
         }
         Command command = entry.command();
         StringBuilder text = new StringBuilder(command.name().replace('|', ' ').toUpperCase(Locale.ROOT));
-        List<Integer> keys = keys(command, args);
+        List<Integer> keys = showsKeys ? keys(command, args) : List.of();
         keys.stream().limit(MAX_KEYS).forEach(index -> text.append(' ').append(clipped(args[index])));
         int named = command.name().indexOf('|') < 0 ? 1 : 2;
         if (args.length > named + Math.min(keys.size(), MAX_KEYS)) {

@@ -10,6 +10,8 @@ import io.cairn.platform.Platform;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.info.InfoValues;
 import io.cairn.server.stats.Counters;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Locale;
 import java.util.StringJoiner;
 
@@ -26,15 +28,37 @@ final class StatusPage {
     private final Counters counters;
     private final CommandTable table;
     private final long nowMillis;
+    private final boolean showsNames; // of keys and clients
     private final Html page = new Html();
 
-    StatusPage(InfoValues snapshot, History history, Counters counters, CommandTable table, long nowMillis) {
+    StatusPage(
+            InfoValues snapshot,
+            History history,
+            Counters counters,
+            CommandTable table,
+            long nowMillis,
+            boolean showsNames) {
+        if (!showsNames) {
+            hideErrors(snapshot);
+        }
+        this.showsNames = showsNames;
         this.snapshot = snapshot;
         this.health = Health.of(snapshot);
         this.history = history;
         this.counters = counters;
         this.table = table;
         this.nowMillis = nowMillis;
+    }
+
+    /** Replaces the fields that repeat the message of an error, which may name a key. */
+    private static void hideErrors(InfoValues snapshot) {
+        List<String> fields = new ArrayList<>(List.of("corrupt_detail", "link_snapshot_rejected", "writes_refused"));
+        snapshot.groups("search_index").keySet().forEach(number -> fields.add("search_index" + number + "_problem"));
+        for (String field : fields) {
+            if (!snapshot.text(field).isEmpty()) {
+                snapshot.add(field, "log in to see the cause");
+            }
+        }
     }
 
     String text() {
@@ -52,8 +76,9 @@ final class StatusPage {
         page.add("<div class=columns>\n");
         new StatePanels(snapshot, page, counters.clock.toWallMillis(nowMillis) / 1000).add();
         page.add("</div>\n");
-        new CommandPanels(counters, table, page).add(counters.clock.toWallMillis(nowMillis) / 1000);
+        new CommandPanels(counters, table, page, showsNames).add(counters.clock.toWallMillis(nowMillis) / 1000);
         page.add("<footer><p>")
+                .add(showsNames ? "" : "<a href=login>Log in</a> to see the names of keys and clients. ")
                 .text("As of " + time(counters.clock.toWallMillis(nowMillis) / 1000) + " UTC. ")
                 .add("<a href=metrics>Prometheus metrics</a>,"
                         + " <a href=ready>ready</a>, <a href=live>live</a></p></footer></main></body></html>\n");

@@ -204,7 +204,8 @@ class MetricsReportingTest {
                                 .add("sync_perc", InfoValues.decimal(5, 2))
                                 .add("sync_seconds_left", -1));
         Counters counters = new Counters(Clock.SYSTEM);
-        String page = new StatusPage(info, new History(counters), counters, new CommandTable(List.of()), 0).text();
+        String page =
+                new StatusPage(info, new History(counters), counters, new CommandTable(List.of()), 0, true).text();
         assertTrue(page.contains(">full resync, 41.70 % done, " + Units.span(600) + " left<"), page);
         assertTrue(page.contains(">full resync, 5.00 % done<"), page);
     }
@@ -224,12 +225,39 @@ class MetricsReportingTest {
                 .add("tls_cert_server", new InfoValues().add("expires_in", -1).add("subject", markup));
         Counters counters = new Counters(Clock.SYSTEM);
         String page = new StatusPage(
-                        info, new History(counters), counters, new CommandTable(List.of()), System.currentTimeMillis())
+                        info,
+                        new History(counters),
+                        counters,
+                        new CommandTable(List.of()),
+                        System.currentTimeMillis(),
+                        true)
                 .text();
         assertFalse(page.contains("<u>"), page);
         for (String row : List.of("%s:6380", "%s:6379", "%s", "server: %s")) {
             assertTrue(
                     page.contains("<th scope=row>" + row.replace("%s", "&lt;u&gt;&#39;&amp;") + "</th>"), row + page);
+        }
+    }
+
+    @Test
+    void pageWithoutNamesOmitsTheMessagesOfErrors() {
+        Counters counters = new Counters(Clock.SYSTEM);
+        for (boolean showsNames : List.of(true, false)) {
+            InfoValues info = new InfoValues()
+                    .add("role", "slave")
+                    .add("master_host", "127.0.0.1")
+                    .add("master_link_status", InfoValues.status(false))
+                    .add("link_snapshot_rejected", "cannot load key1")
+                    .add("writes_refused_reason", "other")
+                    .add("writes_refused", "cannot write key2")
+                    .add("search_index0", new InfoValues().add("name", "books"))
+                    .add("search_index0_problem", "cannot read key3");
+            String page = new StatusPage(
+                            info, new History(counters), counters, new CommandTable(List.of()), 0, showsNames)
+                    .text();
+            for (String key : List.of("key1", "key2", "key3")) {
+                assertEquals(showsNames, page.contains(key), key + page);
+            }
         }
     }
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Users;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.info.Info;
 import io.cairn.server.info.InfoValues;
@@ -28,6 +29,7 @@ class MonitoringTest {
                 new Counters(Clock.SYSTEM),
                 table,
                 new Users(configuration, table),
+                new AccessLog(new Counters(Clock.SYSTEM), () -> 0),
                 Tls.follow(configuration));
     }
 
@@ -43,7 +45,9 @@ class MonitoringTest {
             return new InfoValues();
         };
         try (Monitoring monitoring = monitoring(slow)) {
-            var ready = monitoring.page("/ready", "").toCompletableFuture();
+            var ready = monitoring
+                    .page("/ready", new Visitor("", "127.0.0.1:1", "127.0.0.1:2"))
+                    .toCompletableFuture();
             for (int minute = 0; minute < 100; minute++) {
                 monitoring.eachMinute();
             }

@@ -59,7 +59,7 @@ public final class AccessLog {
     }
 
     /** Records a failed authentication. */
-    void failedLogin(Session session, String command, String name) {
+    public void failedLogin(Session session, String command, String name) {
         counters.failedLogins.increment();
         add(session, "auth", command.getBytes(StandardCharsets.UTF_8), name);
     }
