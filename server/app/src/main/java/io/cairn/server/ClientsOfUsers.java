@@ -9,6 +9,7 @@ import io.cairn.server.session.Sessions;
 /**
  * Disconnects clients after an ACL change, as Redis does: all clients of a deleted user, including replicas, and
  * subscribers that have lost access to one of their channels. Other clients continue with the new permissions.
+ * A subscription, or MONITOR, also ends with the user that made it if its client has since logged in as another.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -23,7 +24,7 @@ final class ClientsOfUsers implements Users.Listener {
 
     @Override
     public void changed(Account account) {
-        broker.endWhere((session, topic) -> session.account() == account && !session.maySubscribe(topic));
+        broker.endWhere(account, topic -> !Session.maySubscribe(account, topic));
     }
 
     @Override
@@ -33,5 +34,7 @@ final class ClientsOfUsers implements Users.Listener {
                 session.expel();
             }
         }
+        // In this order, a client that subscribes and then logs in as another user meanwhile is found too.
+        broker.endWhere(account, topic -> true);
     }
 }

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.ack.Dependency;
 import io.cairn.engine.keyspace.event.Announcement;
 import io.cairn.engine.keyspace.event.Announcements;
 import io.cairn.engine.keyspace.event.KeyEvent;
+import io.cairn.server.acl.Account;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.EventClasses;
@@ -16,11 +17,9 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -40,18 +39,23 @@ public final class Broker implements Announcements {
     private static final Reply SHARD_MESSAGE = Reply.bulk("smessage");
     private static final Reply LEFT_SHARD = Reply.bulk("sunsubscribe");
 
-    private record Audience(Topic topic, Glob pattern, Set<Session> sessions) {
+    /** @param users the user as whom each session has subscribed; it may have logged in as another since */
+    private record Audience(Topic topic, Glob pattern, Map<Session, Account> users) {
+        Set<Session> sessions() {
+            return users.keySet();
+        }
+
         /** A closing session receives nothing, although its event loop removes its subscriptions only later. */
         int subscribers() {
             int count = 0;
-            for (Session session : sessions) {
+            for (Session session : sessions()) {
                 count += session.isClosing() ? 0 : 1;
             }
             return count;
         }
 
         boolean hasSubscribers() {
-            for (Session session : sessions) {
+            for (Session session : sessions()) {
                 if (!session.isClosing()) {
                     return true;
                 }
@@ -83,9 +87,9 @@ public final class Broker implements Announcements {
         }
         synchronized (lock) {
             audiences(topic.kind())
-                    .computeIfAbsent(topic, t -> new Audience(t, new Glob(t.name()), new LinkedHashSet<>()))
-                    .sessions()
-                    .add(session);
+                    .computeIfAbsent(topic, t -> new Audience(t, new Glob(t.name()), new LinkedHashMap<>()))
+                    .users()
+                    .put(session, session.account());
             counted();
         }
         classify(session);
@@ -162,16 +166,16 @@ public final class Broker implements Announcements {
         }
     }
 
-    /** Disconnects the subscribers that have a topic matching the predicate. */
-    public void endWhere(BiPredicate<Session, Topic> ends) {
+    /** Disconnects the clients that have subscribed as the user, or are logged in as it, to a topic that matches. */
+    public void endWhere(Account user, Predicate<Topic> ends) {
         synchronized (lock) {
             for (Map<Topic, Audience> audiences : List.of(named, patterns)) {
                 for (Audience audience : audiences.values()) {
-                    for (Session session : audience.sessions()) {
-                        if (ends.test(session, audience.topic())) {
+                    audience.users().forEach((session, subscriber) -> {
+                        if ((subscriber == user || session.account() == user) && ends.test(audience.topic())) {
                             session.expel();
                         }
-                    }
+                    });
                 }
             }
         }
