@@ -85,6 +85,13 @@ public final class ConfigReader {
         return file;
     }
 
+    /** Reads a file as if it had the given content. */
+    void read(Path file, byte[] content) {
+        open.add(file);
+        lines(file, content);
+        open.remove(file);
+    }
+
     /**
      * Reads each option as a configuration line. The argument after a bare name is its value, even if it starts with
      * {@code --}. Only {@code save} can be given without a value.

@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +53,8 @@ public final class Configuration {
     private final Map<Directive, ConfigLine> origins = new ConcurrentHashMap<>();
     private final boolean isEmbedded;
     private final Object rereading = new Object(); // guards the state of the loader
-    private volatile Supplier<List<String>> users = List::of;
+    private PipedFiles files = new PipedFiles(); // guarded by rereading
+    private volatile Function<Set<String>, List<String>> users = included -> List.of();
     private volatile Consumer<String> password = value -> note(Directives.REQUIREPASS, value);
     private volatile List<SavePoint> savePoints = List.of();
     private volatile @Nullable Path file;
@@ -186,6 +187,20 @@ public final class Configuration {
         return again;
     }
 
+    /** Records the pipes that the configuration was read from. */
+    void files(PipedFiles read) {
+        synchronized (rereading) {
+            files = read;
+        }
+    }
+
+    /** Runs a task that reads files again, with the contents that pipes had at startup. */
+    void withFiles(Consumer<PipedFiles> task) {
+        synchronized (rereading) {
+            task.accept(files);
+        }
+    }
+
     /** The last line or option that has set a directive at startup, or null if there is none. */
     public @Nullable ConfigLine origin(Directive directive) {
         return origins.get(directive);
@@ -307,17 +322,18 @@ public final class Configuration {
     /**
      * Connects the configuration to the ACL users.
      *
-     * @param current supplies the names and rules of the users, in the syntax of the file
+     * @param current given the names of the users that included files define, returns the names and rules that make
+     *     a file define exactly the current users, in the syntax of the file
      * @param newPassword applies each new value of {@code requirepass}, and stores it with {@link #note}
      */
-    public void users(Supplier<List<String>> current, Consumer<String> newPassword) {
+    public void users(Function<Set<String>, List<String>> current, Consumer<String> newPassword) {
         users = current;
         password = newPassword;
     }
 
     /** The current users, in the syntax of the file. */
-    List<String> users() {
-        return users.get();
+    List<String> users(Set<String> included) {
+        return users.apply(included);
     }
 
     private static String initial(Directive directive) {

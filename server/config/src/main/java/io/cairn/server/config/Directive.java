@@ -403,7 +403,8 @@ public record Directive(
                 || kind == Kind.PERCENTILES
                 || kind == Kind.PRIMARY
                 || kind == Kind.FOREIGN) {
-            boolean arePlain = List.of(value.split(" ", -1)).stream().allMatch(Directive::isPlain);
+            boolean arePlain =
+                    List.of(value.split(" ", -1)).stream().allMatch(word -> isPlain(word) && !word.startsWith("#"));
             return List.of(arePlain ? value : quoted(value));
         }
         boolean isMemory = kind == Kind.MEMORY || (kind == Kind.MEMORY_SHARE && !value.endsWith("%"));

@@ -1,5 +1,7 @@
 package io.cairn.server.acl;
 
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,15 @@ public final class Account {
     /** The current definition, or null if no rules have ever been applied. */
     public @Nullable User user() {
         return user;
+    }
+
+    /** Formats the user for ACL LIST. */
+    public byte[] line() {
+        byte[] start = ("user " + name + " ").getBytes(StandardCharsets.UTF_8);
+        byte[] rules = String.valueOf(user).getBytes(StandardCharsets.ISO_8859_1);
+        byte[] line = Arrays.copyOf(start, start.length + rules.length);
+        System.arraycopy(rules, 0, line, start.length, rules.length);
+        return line;
     }
 
     void become(User next) {

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -123,13 +124,32 @@ final class AclFile {
         return words;
     }
 
-    /** Replaces the file with one line per user. */
-    static void write(Path path, Collection<byte[]> lines) throws IOException {
+    /**
+     * Replaces the file with one line per user.
+     *
+     * @throws AclException if a user would not be read back; the file is then unchanged
+     */
+    static void write(Path path, Collection<Account> accounts, KnownCommands known) throws IOException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
-        for (byte[] line : lines) {
-            text.writeBytes(line);
+        for (Account account : accounts) {
+            // A copy, because the user may change while its line is being checked.
+            text.writeBytes(savedLine(new Account(account.name(), Objects.requireNonNull(account.user())), known));
             text.write('\n');
         }
         PrivateFile.replace(path, text.toByteArray());
+    }
+
+    /** The line of ACL LIST, which Redis can read too, or one with quotes if that would be misread. */
+    private static byte[] savedLine(Account account, KnownCommands known) {
+        byte[] quoted = ("user " + QuotedRules.of(account)).getBytes(StandardCharsets.US_ASCII);
+        for (byte[] line : List.of(account.line(), quoted)) {
+            AclFile file = new AclFile(known, false);
+            file.line(line, "");
+            if (String.valueOf(account.user()).equals(String.valueOf(file.users.get(account.name())))) {
+                return line;
+            }
+        }
+        throw new AclException("There was an error trying to save the ACLs: the rules of user '" + account.name()
+                + "' would not be read back");
     }
 }

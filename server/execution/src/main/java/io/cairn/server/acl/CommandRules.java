@@ -130,7 +130,7 @@ final class CommandRules {
             throw new AclException("Allowing first-arg of a subcommand is not supported");
         }
         List<String> arguments = new ArrayList<>(firstArguments.getOrDefault(entry.index(), List.of()));
-        arguments.add(name.substring(bar + 1));
+        arguments.add(NamePattern.checked(name.substring(bar + 1)));
         firstArguments.put(entry.index(), arguments);
     }
 

@@ -30,6 +30,14 @@ final class NamePattern {
         glob = isPlain ? null : new Glob(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
+    /** Rejects a pattern, or the first argument of a command, that cannot be written in a line of rules. */
+    static String checked(String text) {
+        if (text.chars().anyMatch(c -> c == 0 || c == ' ' || (c >= '\t' && c <= '\r'))) {
+            throw AclException.syntax();
+        }
+        return text;
+    }
+
     String text() {
         return text;
     }
@@ -68,9 +76,10 @@ final class NamePattern {
         return length == 0 || (key[length - 1] == begin[length - 1] && Arrays.equals(key, 0, length, begin, 0, length));
     }
 
-    /** Formats the pattern as a key rule. */
+    /** Formats the pattern as a key rule. {@code ~*} would be read as {@code allkeys}, which no pattern may follow. */
     @Override
     public String toString() {
-        return (uses == BOTH ? "~" : uses == KnownCommands.READS ? "%R~" : "%W~") + text;
+        String both = text.equals("*") ? "%RW~" : "~";
+        return (uses == BOTH ? both : uses == KnownCommands.READS ? "%R~" : "%W~") + text;
     }
 }

@@ -148,7 +148,7 @@ record Selector(
         }
         int tilde = rule.indexOf('~');
         int uses = tilde == 0 ? KnownCommands.READS | KnownCommands.WRITES : uses(rule, tilde);
-        String pattern = tilde < 0 ? "" : named(rule.substring(tilde + 1));
+        String pattern = tilde < 0 ? "" : NamePattern.checked(rule.substring(tilde + 1));
         List<NamePattern> next = new ArrayList<>(keys);
         next.replaceAll(old -> old.text().equals(pattern) ? old.and(uses) : old);
         if (!has(next, pattern)) {
@@ -172,20 +172,12 @@ record Selector(
             throw new AclException("Adding a pattern after the * pattern (or the 'allchannels'"
                     + String.format(Locale.ROOT, USELESS, "resetchannels", "channels"));
         }
-        String pattern = named(text);
+        String pattern = NamePattern.checked(text);
         List<NamePattern> next = new ArrayList<>(channels);
         if (!has(next, pattern)) {
             next.add(new NamePattern(pattern, 0));
         }
         return new Selector(commands, allKeys, keys, false, List.copyOf(next));
-    }
-
-    /** Rejects a pattern that cannot be written in a line of rules. */
-    private static String named(String pattern) {
-        if (pattern.chars().anyMatch(c -> c == 0 || c == ' ' || (c >= '\t' && c <= '\r'))) {
-            throw AclException.syntax();
-        }
-        return pattern;
     }
 
     // ---- formatting

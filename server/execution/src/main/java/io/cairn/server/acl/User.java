@@ -91,13 +91,18 @@ public record User(
         return rules;
     }
 
+    /** The rules that define the user. Each selector in parentheses is one of them. */
+    List<String> definition() {
+        List<String> rules = new ArrayList<>(flags());
+        hashes.forEach(hash -> rules.add("#" + hash));
+        rules.addAll(List.of(root.toString().split(" ", -1)));
+        more.forEach(selector -> rules.add("(" + selector + ")"));
+        return rules;
+    }
+
     /** Formats the user as one line of rules. */
     @Override
     public String toString() {
-        List<String> rules = new ArrayList<>(flags());
-        hashes.forEach(hash -> rules.add("#" + hash));
-        rules.add(root.toString());
-        more.forEach(selector -> rules.add("(" + selector + ")"));
-        return String.join(" ", rules);
+        return String.join(" ", definition());
     }
 }

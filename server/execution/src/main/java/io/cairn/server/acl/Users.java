@@ -14,13 +14,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
@@ -199,13 +199,18 @@ public final class Users implements AutoCloseable {
 
     /**
      * Parses the user of a configuration line. It replaces a definition from another file, because CONFIG REWRITE
-     * writes all users after the includes.
+     * writes all users after the includes. It also writes {@link QuotedRules#REMOVAL} there for a deleted user.
      */
     private void add(UserLine line, boolean opensChannels, Map<String, String> sources, Map<String, User> into) {
         try {
             String name = UserDraft.name(line.name().getBytes(StandardCharsets.ISO_8859_1));
             if (line.source().equals(sources.put(name, line.source()))) {
                 throw new AclException("Duplicate user found. A user can only be defined once in config files");
+            }
+            if (!name.equals(DEFAULT)
+                    && line.rules().equals(List.of(QuotedRules.REMOVAL))
+                    && into.remove(name) != null) {
+                return;
             }
             UserDraft draft = UserDraft.of(known(), opensChannels);
             if (name.equals(DEFAULT)) {
@@ -425,45 +430,33 @@ public final class Users implements AutoCloseable {
     private void write(Collection<Account> saved) {
         synchronized (saving) { // not the lock that event loops take to change a user: the disk may be slow
             try {
-                AclFile.write(file(), saved.stream().map(Users::savedLine).toList());
+                AclFile.write(file(), saved, known());
             } catch (IOException e) {
                 throw new AclException("There was an error trying to save the ACLs: " + ConfigText.reason(e));
             }
         }
     }
 
-    /** Formats a user for ACL LIST and the ACL file. */
-    public static byte[] line(Account account) {
-        byte[] name = ("user " + account.name() + " ").getBytes(StandardCharsets.UTF_8);
-        byte[] rules = String.valueOf(account.user()).getBytes(StandardCharsets.ISO_8859_1);
-        byte[] line = Arrays.copyOf(name, name.length + rules.length);
-        System.arraycopy(rules, 0, line, name.length, rules.length);
-        return line;
-    }
-
-    /** Formats a user for the ACL file, with quotes if the parser would otherwise misread the name. */
-    private static byte[] savedLine(Account account) {
-        String name = account.name();
-        boolean isPlain = !name.isEmpty() && "\"'".indexOf(name.charAt(0)) < 0 && !ConfigText.hasTypographicQuote(name);
-        return isPlain ? line(account) : ("user " + QuotedRules.of(account)).getBytes(StandardCharsets.US_ASCII);
-    }
-
     /**
      * The user lines for CONFIG REWRITE. They omit an unrestricted {@code default} whose only password, if any, is
      * {@code requirepass}, unless an included file defines that user and would restore its passwords.
+     *
+     * @param included the names of the users that included files define, as byte strings
      */
-    private List<String> configurationLines() {
+    private List<String> configurationLines(Set<String> included) {
         if (haveFile()) {
             return List.of();
         }
-        boolean isIncluded = configuration.userLines().stream()
-                .anyMatch(line -> line.name().equals(DEFAULT) && !configuration.isMainFile(line.source()));
         List<String> lines = new ArrayList<>();
         for (Account account : accounts.values()) {
-            if (account != first || isIncluded || !isPlain(Objects.requireNonNull(first.user()))) {
+            if (account != first || included.contains(DEFAULT) || !isPlain(Objects.requireNonNull(first.user()))) {
                 lines.add(QuotedRules.of(account));
             }
         }
+        included.stream()
+                .filter(name -> !accounts.containsKey(UserDraft.text(name)))
+                .sorted()
+                .forEach(name -> lines.add(QuotedRules.removing(name)));
         return lines;
     }
 
@@ -474,13 +467,7 @@ public final class Users implements AutoCloseable {
     }
 
     private boolean isPlain(User user) {
-        String password = configuration.text(Directives.REQUIREPASS);
-        List<String> hashes =
-                password.isEmpty() ? List.of() : List.of(PasswordHash.of(password.getBytes(StandardCharsets.UTF_8)));
-        return user.isOn()
-                && user.isEverything()
-                && user.more().isEmpty()
-                && user.isOpen() == password.isEmpty()
-                && user.hashes().equals(hashes);
+        return user.toString()
+                .equals(guarded(everything(known()), configuration).toString());
     }
 }

@@ -37,7 +37,7 @@ final class UsersDigest {
             if (!now.equals(digested)) {
                 digested = now;
                 CRC32C checksum = new CRC32C();
-                users.all().forEach(account -> checksum.update(Users.line(account)));
+                users.all().forEach(account -> checksum.update(account.line()));
                 digest = checksum.getValue() + 1;
             }
         }

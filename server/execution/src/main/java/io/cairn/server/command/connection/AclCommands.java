@@ -171,9 +171,8 @@ public final class AclCommands {
     }
 
     private Reply list() {
-        return Reply.array(users.all().stream()
-                .map(account -> Reply.bulk(Users.line(account)))
-                .toList());
+        return Reply.array(
+                users.all().stream().map(account -> Reply.bulk(account.line())).toList());
     }
 
     private Reply user(Call call) {
