@@ -1,7 +1,7 @@
 # The server in a Debian image, with a health check. Build it in the directory of cairn-@VERSION@.tar.gz:
 #
 #     docker build --tag cairn .
-#     docker run --publish 127.0.0.1:6379:6379 --volume cairn:/data cairn
+#     docker run --publish 127.0.0.1:6379:6379 --volume cairn:/data cairn --requirepass SECRET
 FROM debian:bookworm-slim
 
 RUN apt-get update \
@@ -10,9 +10,9 @@ RUN apt-get update \
     && useradd --system --uid 6379 --home-dir /data --create-home cairn
 
 ADD cairn-@VERSION@.tar.gz /opt/
-# Access is controlled by how the port is published: publish it on 127.0.0.1, or set requirepass.
+# Clients outside the container need a password, unless the server runs with --protected-mode no.
 RUN ln -s /opt/cairn-@VERSION@/bin/cairn* /usr/bin/ \
-    && mkdir /etc/cairn && echo 'protected-mode no' >/etc/cairn/cairn.conf
+    && mkdir /etc/cairn && touch /etc/cairn/cairn.conf
 
 USER 6379:6379
 WORKDIR /data
