@@ -32,7 +32,12 @@ public final class Secrets {
                 isValue = false;
             } else if (word.startsWith("--")) {
                 String name = word.toLowerCase(Locale.ROOT).replace('=', ' ').split(" ", 2)[0];
-                hides = name.contains("pass") || name.endsWith("auth") || name.endsWith("user") || name.equals("--uri");
+                hides = name.contains("pass")
+                        || name.endsWith("auth")
+                        || name.endsWith("user")
+                        || name.equals("--uri")
+                        || name.equals("--archive-command")
+                        || name.equals("--rename-command");
                 isValue = hides && name.length() == word.length();
             } else if (word.startsWith("-a") || word.startsWith("-u")) { // the password and the URI of redis-cli
                 hides = true;

@@ -26,6 +26,8 @@ class SecretsTest {
         assertEquals("{0}", hidden("--MasterAuth_secret --port 1"));
         assertEquals("{2, 3, 4, 5}", hidden("--port 1 --user bob on >secret --port 2"));
         assertEquals("{1, 2, 3, 4, 5, 6}", hidden("status -a --secret -asecret -u redis://:x@h --pass=x --json"));
+        assertEquals("{0, 1}", hidden("--archive-command TOKEN=secret_upload_%p --archive-command-timeout 1"));
+        assertEquals("{0, 1, 2}", hidden("--rename-command flushall secret --enable-debug-command no"));
         assertEquals("{1}", hidden("--dir (hidden)"));
         assertEquals("{1}", hidden("migrate rediss://:x@h:1 redis://h:2"));
     }

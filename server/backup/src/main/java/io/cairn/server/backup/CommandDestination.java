@@ -69,9 +69,13 @@ final class CommandDestination implements Destination {
                         }));
     }
 
-    /** Minimal container images have bash for the launcher, but no sh. */
-    private static String shell() {
-        return Files.isExecutable(Path.of("/bin/sh")) ? "/bin/sh" : "bash";
+    /** The shell gets the line from its environment, because any user can list its arguments and a line may hold a token. */
+    private static ProcessBuilder shell(String line) {
+        // Minimal container images have bash for the launcher, but no sh.
+        String shell = Files.isExecutable(Path.of("/bin/sh")) ? "/bin/sh" : "bash";
+        ProcessBuilder builder = new ProcessBuilder(shell, "-c", "eval \"unset CAIRN_COMMAND; $CAIRN_COMMAND\"");
+        builder.environment().put("CAIRN_COMMAND", line);
+        return withoutSecrets(builder);
     }
 
     static ProcessBuilder withoutSecrets(ProcessBuilder builder) {
@@ -89,7 +93,7 @@ final class CommandDestination implements Destination {
         Path output = Files.createTempFile(scratch, "command", ".log");
         try {
             String line = expand(command, data.relativize(file).toString(), name);
-            Process process = withoutSecrets(new ProcessBuilder(shell(), "-c", line))
+            Process process = shell(line)
                     .directory(data.toFile())
                     .redirectErrorStream(true)
                     .redirectOutput(output.toFile())

@@ -114,6 +114,15 @@ final class ArchiverIT {
     }
 
     @Test
+    void keepsTheCommandOutOfTheProcessList(@TempDir Path root) throws IOException {
+        String command = "TOKEN='s3cret %f'; cat /proc/$$/cmdline >shown; env >>shown; echo \"$TOKEN\" >used";
+        new CommandDestination(command, root, root, TransferTimeout.NONE)
+                .put(Files.createFile(root.resolve("file")), "name", () -> false);
+        assertEquals("s3cret name\n", Files.readString(root.resolve("used")));
+        assertFalse(Files.readString(root.resolve("shown")).contains("s3cret"));
+    }
+
+    @Test
     void theFilesOfABaseBackupInABucketSurviveAPruneAndAFailedAttempt(@TempDir Path root) throws IOException {
         try (S3Server s3 = new S3Server(root)) {
             Storage storage = Locations.storage(s3.url("a"), TransferTimeout.NONE);
