@@ -44,7 +44,20 @@ class LargeExportIT {
                 RespClient client = new RespClient(target.port())) {
             client.succeed("SET", "app:expired", "old");
             client.succeed("ACL", "SETUSER", "default", "resetkeys", "~app:*", "~{*}*:app:*");
-            client.succeed("ACL", "SETUSER", "default", "-@all", "+@connection", "+@write", "+get", "+hget");
+            client.succeed(
+                    "ACL",
+                    "SETUSER",
+                    "default",
+                    "-@all",
+                    "+@write",
+                    "-@dangerous",
+                    "-@search",
+                    "-function",
+                    "+restore",
+                    "+select",
+                    "+ping",
+                    "+get",
+                    "+hget");
             CommandRun.of("backup", "export", data, "--to-server", "-p", target.port())
                     .exited(0);
             assertEquals("old", client.text("GET", "app:expired"));

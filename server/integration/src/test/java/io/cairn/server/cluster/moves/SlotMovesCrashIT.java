@@ -110,7 +110,8 @@ class SlotMovesCrashIT {
     /** The first two nodes authenticate to each other as a user with just the permissions that Valkey needs for a migration. */
     private static void useMinimalPermissions(Cluster cluster) throws IOException {
         for (int node = 0; node < 2; node++) {
-            String user = "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*";
+            String user =
+                    "ACL SETUSER mover on >pw +cluster|syncslots +select +@write -flushall -flushdb -swapdb -function ~*";
             assertEquals("OK", cluster.node(node).reply((Object[]) user.split(" ")));
             assertEquals("OK", cluster.node(node).reply("CONFIG", "SET", "masteruser", "mover", "masterauth", "pw"));
         }

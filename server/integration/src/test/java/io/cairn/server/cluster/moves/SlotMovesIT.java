@@ -105,7 +105,9 @@ class SlotMovesIT {
         try (RespClient source = nodes.node(0).connect();
                 RespClient target = nodes.node(1).connect()) {
             // Valkey needs no more than these permissions.
-            target.succeed((Object[]) "ACL SETUSER mover on >pw +cluster|syncslots +select +@write ~*".split(" "));
+            target.succeed((Object[])
+                    "ACL SETUSER mover on >pw +cluster|syncslots +select +@write -flushall -flushdb -swapdb -function ~*"
+                            .split(" "));
             source.succeed("CONFIG", "SET", "masteruser", "mover", "masterauth", "pw");
             fill(source);
             long keys = (Long) source.succeed("DBSIZE");
