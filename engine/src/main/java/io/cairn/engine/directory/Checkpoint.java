@@ -103,7 +103,7 @@ public final class Checkpoint implements Closeable {
      */
     public List<Path> files() throws IOException {
         if (!Files.exists(path)) {
-            Files.createDirectories(path);
+            LocalFiles.createDirectories(path);
             new Image(path, path.resolve("temp"), -1).write(view, state.offset(), () -> {});
         }
         try (Stream<Path> files = Files.list(path)) {

@@ -142,7 +142,7 @@ public final class DataDirectory implements Closeable {
     public static DataDirectory open(EngineOptions options) throws IOException {
         SystemError.learnTranslations();
         Path root = options.directory();
-        Path key = Files.createDirectories(root).toRealPath();
+        Path key = LocalFiles.createDirectories(root).toRealPath();
         if (!LOCKED.add(key)) {
             throw inUse(root, Long.toString(ProcessHandle.current().pid()));
         }
@@ -306,7 +306,7 @@ public final class DataDirectory implements Closeable {
 
     /** Returns a path for a checkpoint and creates its parent directory. */
     public Path checkpoint(String name) throws IOException {
-        return Files.createDirectories(root.resolve(CHECKPOINTS)).resolve(name);
+        return LocalFiles.createDirectories(root.resolve(CHECKPOINTS)).resolve(name);
     }
 
     /** Reads CURRENT, or returns null if the directory holds no data yet. */
@@ -444,7 +444,7 @@ public final class DataDirectory implements Closeable {
     public synchronized void announceReplaced(String generation, long wallMillis, @Nullable ReplacedNote note)
             throws IOException {
         String name = REPLACED_TIME.format(Instant.ofEpochMilli(wallMillis)) + "-" + generation;
-        Path target = Files.createDirectories(root.resolve(REPLACED).resolve(name));
+        Path target = LocalFiles.createDirectories(root.resolve(REPLACED).resolve(name));
         if (note != null) {
             note.writeTo(target);
         }
@@ -483,7 +483,7 @@ public final class DataDirectory implements Closeable {
     /** Durably moves the {@link #unfinishedCopy} to {@code replaced/}, and returns its new path. */
     public synchronized Path keepCopy(long wallMillis, ReplacedNote note) throws IOException {
         note.writeTo(unfinishedCopy());
-        Path replaced = Files.createDirectories(root.resolve(REPLACED));
+        Path replaced = LocalFiles.createDirectories(root.resolve(REPLACED));
         Instant time = Instant.ofEpochMilli(wallMillis);
         Path target;
         do {
@@ -579,7 +579,7 @@ public final class DataDirectory implements Closeable {
             highest = Math.max(highest, number(generation));
         }
         String name = name(highest + 1);
-        Files.createDirectories(root.resolve(name));
+        LocalFiles.createDirectories(root.resolve(name));
         return name;
     }
 

@@ -273,7 +273,7 @@ public final class Generation implements Closeable {
             }
             return store;
         }
-        Files.createDirectories(data.store(name));
+        LocalFiles.createDirectories(data.store(name));
         return RocksRowStore.open(
                 data.store(name), options.rocks(), options.wal().bootId().get());
     }
@@ -282,7 +282,7 @@ public final class Generation implements Closeable {
             DataDirectory data, EngineOptions options, String name, long base, int baseDb, String newLogId)
             throws IOException {
         Path path = data.wal(name);
-        Files.createDirectories(path);
+        LocalFiles.createDirectories(path);
         return openWal(path, options, base, baseDb, () -> newLogId);
     }
 
@@ -441,7 +441,7 @@ public final class Generation implements Closeable {
     private static Path emptyLog(DataDirectory data, String name) throws IOException {
         Path renewed = renewed(data, name);
         LocalFiles.deleteRecursively(renewed);
-        return Files.createDirectories(renewed);
+        return LocalFiles.createDirectories(renewed);
     }
 
     private static void retireLog(DataDirectory data, String name) throws IOException {

@@ -276,7 +276,7 @@ public final class LostWrites implements WalTail.Changes, Closeable {
         }
         open.flush();
         file.getChannel().force(true);
-        Files.createDirectories(directory);
+        LocalFiles.createDirectories(directory);
         Path named = directory.resolve(prefix + (position + 1) + "-" + end + "-" + id + SUFFIX);
         Files.move(temporary, named, StandardCopyOption.ATOMIC_MOVE);
         LocalFiles.sync(directory);

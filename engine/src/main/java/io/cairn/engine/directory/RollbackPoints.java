@@ -78,7 +78,7 @@ final class RollbackPoints implements Closeable {
         if (found == null) {
             return false;
         }
-        Files.createDirectories(store);
+        LocalFiles.createDirectories(store);
         try (Stream<Path> files = Files.list(found)) {
             for (Path file : files.toList()) {
                 Path other = store.resolve(file.getFileName());
@@ -142,7 +142,7 @@ final class RollbackPoints implements Closeable {
             return;
         }
         Path unfinished = directory.resolve("new");
-        Files.createDirectories(directory);
+        LocalFiles.createDirectories(directory);
         LocalFiles.deleteRecursively(unfinished);
         madeMillis = 0;
         keyspace.diskStore().link(unfinished);

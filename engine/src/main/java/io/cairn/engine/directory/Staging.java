@@ -131,7 +131,7 @@ public final class Staging implements Closeable {
         data.deleteLeftovers(
                 current == null || current.stage() == DataDirectory.Stage.MAKING ? null : current.generation());
         Staging staging = new Staging(data, options, options.limits(), data.newGeneration(), null, steps);
-        Files.createDirectories(staging.rowsDirectory());
+        LocalFiles.createDirectories(staging.rowsDirectory());
         staging.record(kind, progress, input);
         return staging;
     }
@@ -199,7 +199,7 @@ public final class Staging implements Closeable {
         if (options.memory()) {
             store = new MemoryRowStore();
         } else {
-            use(BulkLoad.begin(Files.createDirectories(rowsDirectory()), options.rocks()));
+            use(BulkLoad.begin(LocalFiles.createDirectories(rowsDirectory()), options.rocks()));
         }
         loader = newLoader(state());
     }

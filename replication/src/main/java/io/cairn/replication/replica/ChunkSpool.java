@@ -1,5 +1,6 @@
 package io.cairn.replication.replica;
 
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkParser;
 import io.cairn.snapshot.chunk.ChunkPosition;
@@ -73,7 +74,7 @@ final class ChunkSpool implements Closeable {
 
     /** Takes over the valid chunks that an earlier process left, and deletes the rest. */
     void recover() throws IOException {
-        Files.createDirectories(directory);
+        LocalFiles.createDirectories(directory);
         int first = number;
         List<Segment> complete = new ArrayList<>();
         do {

@@ -3,6 +3,7 @@ package io.cairn.server;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.encoder.PatternLayoutEncoder;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import java.io.IOException;
@@ -47,7 +48,7 @@ final class Logging {
     static ServerLogFile appender(LoggerContext context, Path file) throws IOException {
         Path directory = file.getParent();
         if (directory != null) {
-            Files.createDirectories(directory);
+            LocalFiles.createDirectories(directory);
         }
         // Fail here, because the appender would silently log nothing.
         Files.newOutputStream(file, StandardOpenOption.CREATE, StandardOpenOption.APPEND)

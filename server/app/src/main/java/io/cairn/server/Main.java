@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.SystemError;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
@@ -223,7 +224,7 @@ public final class Main {
         try {
             Path directory = path.getParent();
             if (directory != null) {
-                Files.createDirectories(directory);
+                LocalFiles.createDirectories(directory);
             }
             return Files.writeString(path, ProcessHandle.current().pid() + "\n", StandardCharsets.US_ASCII);
         } catch (IOException e) {

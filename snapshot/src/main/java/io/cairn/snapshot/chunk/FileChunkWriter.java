@@ -1,6 +1,7 @@
 package io.cairn.snapshot.chunk;
 
 import io.cairn.engine.directory.StoreFiles;
+import io.cairn.platform.files.LocalFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,7 +36,7 @@ public final class FileChunkWriter implements Closeable {
 
     /** Creates the directory, or deletes what an earlier process has written after the position. */
     public void recover() throws IOException {
-        try (Stream<Path> files = Files.list(Files.createDirectories(directory))) {
+        try (Stream<Path> files = Files.list(LocalFiles.createDirectories(directory))) {
             for (Path file : files.toList()) {
                 byte[] name = String.valueOf(file.getFileName()).getBytes(StandardCharsets.US_ASCII);
                 if (!position.isAfter(FileChunkSource.SPACE, name, 0)) {

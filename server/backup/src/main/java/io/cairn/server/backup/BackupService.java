@@ -6,6 +6,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.Platform;
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
@@ -33,7 +34,6 @@ import io.cairn.wal.Wal;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.BitSet;
 import java.util.List;
@@ -189,7 +189,7 @@ public final class BackupService implements AutoCloseable {
             restoredSlots = new BitSet();
         }
         if (archiver != null) {
-            Files.createDirectories(workDir);
+            LocalFiles.createDirectories(workDir);
             engine.context().onReplacement(this::replaced);
             archiver.start();
             Progress known = archiver.progress();
@@ -287,7 +287,7 @@ public final class BackupService implements AutoCloseable {
         Storage elsewhere =
                 named == null || (destination instanceof ArchiveDestination own && own.isAt(named)) ? null : named;
         try {
-            Files.createDirectories(workDir);
+            LocalFiles.createDirectories(workDir);
             CheckpointCopy copy = newCopy();
             Manifest base = elsewhere == null ? takeIntoArchive(copy) : takeStandalone(copy, elsewhere);
             if (elsewhere == null || archiver == null) { // a standalone backup must not hide a failing archive

@@ -9,8 +9,13 @@ import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks that a client cannot bypass its access restrictions by indirect means. */
 final class IndirectAccessIT {
@@ -44,6 +49,47 @@ final class IndirectAccessIT {
             client.call("CONFIG", "SET", "dbfilename", "new.rdb");
             assertEquals("+OK\r\n", client.call("SAVE"));
             assertEquals("+OK\r\n", client.call("SAVE"));
+        }
+    }
+
+    /** Like an embedded server and {@code java -jar}, this server has the umask of its host, which is usually 022. */
+    @Test
+    void createsDirectoriesOnlyForTheOwnerAndTheGroup(@TempDir Path root) throws IOException {
+        Path parent = root.resolve("new");
+        try (RunningServer ours = RunningServer.start("--dir", parent + "/data", "--archive-dir", parent + "/archive");
+                RawClient client = ours.connect()) {
+            assertEquals("+OK\r\n", client.call("SET", "k", "v"));
+        }
+        try (Stream<Path> paths = Files.walk(parent, 2)) {
+            for (Path each : paths.filter(Files::isDirectory).toList()) {
+                String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(each));
+                assertTrue(mode.endsWith("---"), each + " " + mode);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "SUBSCRIBE news, DELUSER reader",
+        "SSUBSCRIBE news, DELUSER reader",
+        "PSUBSCRIBE news, SETUSER reader resetchannels",
+        "SUBSCRIBE news, SETUSER reader resetchannels &sports",
+        "MONITOR, DELUSER reader"
+    })
+    void subscriptionEndsWithTheUserThatMadeIt(String subscription, String revocation) throws IOException {
+        try (RunningServer ours = RunningServer.inMemory();
+                RawClient operator = ours.connect();
+                RawClient client = ours.connect()) {
+            operator.call("ACL", "SETUSER", "reader", "on", ">one", "&news", "+@all");
+            operator.call("ACL", "SETUSER", "other", "on", ">two", "+@all");
+            client.call("HELLO", "3", "AUTH", "reader", "one", "SETNAME", "subscriber");
+            client.call(subscription.split(" "));
+            assertEquals("+OK\r\n", client.call("AUTH", "other", "two"));
+            operator.call("ACL", "SETUSER", "reader", "&weather"); // revokes nothing
+            assertTrue(operator.call("CLIENT", "LIST").contains("name=subscriber"));
+            operator.call(("ACL " + revocation).split(" "));
+            client.readAll(); // returns when the server has closed the connection
+            assertEquals(":0\r\n", operator.call("PUBLISH", "news", "text"));
         }
     }
 

@@ -29,7 +29,7 @@ public final class FsDirectory implements Directory {
 
     /** Opens the directory at {@code path}, creating it and any missing parents. */
     public static FsDirectory open(Path path) throws IOException {
-        Files.createDirectories(path);
+        LocalFiles.createDirectories(path);
         return new FsDirectory(path, false);
     }
 

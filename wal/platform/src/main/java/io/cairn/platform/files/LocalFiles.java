@@ -10,12 +10,13 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
 /**
- * The file operations that {@link Files} lacks: durable writes, uncached reads and recursive deletion.
+ * The file operations that {@link Files} lacks: durable writes, uncached reads, private directories and recursive deletion.
  *
  * <p><i>Immutable.</i>
  */
@@ -23,6 +24,17 @@ public final class LocalFiles {
     private static final int READ_BYTES = 256 << 10;
 
     private LocalFiles() {}
+
+    /**
+     * Like {@link Files#createDirectories}, but only the owner and the group can access the new directories, whatever
+     * the umask. Java cannot set the umask, and a server does not always start from the launcher.
+     */
+    public static Path createDirectories(Path path) throws IOException {
+        return path.getFileSystem().supportedFileAttributeViews().contains("posix")
+                ? Files.createDirectories(
+                        path, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwxrwx---")))
+                : Files.createDirectories(path);
+    }
 
     /** Syncs a file or a directory. */
     public static void sync(Path path) throws IOException {

@@ -62,7 +62,7 @@ public final class DirectoryStorage implements Storage {
 
     @Override
     public void create() throws IOException {
-        Files.createDirectories(root);
+        LocalFiles.createDirectories(root);
     }
 
     @Override
@@ -93,7 +93,7 @@ public final class DirectoryStorage implements Storage {
         }
         Path directory = target.resolveSibling("");
         boolean isNew = !Files.exists(directory);
-        Files.createDirectories(directory);
+        LocalFiles.createDirectories(directory);
         Path unfinished = target.resolveSibling(target.getFileName() + UNFINISHED);
         try (FileChannel from = FileChannel.open(file, StandardOpenOption.READ);
                 FileOutputStream to = new FileOutputStream(unfinished.toFile())) {

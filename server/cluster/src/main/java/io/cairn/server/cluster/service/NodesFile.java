@@ -49,7 +49,7 @@ final class NodesFile implements AutoCloseable {
         this.path = path;
         Path directory = path.toAbsolutePath().getParent();
         if (directory != null) {
-            Files.createDirectories(directory);
+            LocalFiles.createDirectories(directory);
         }
         // Uses a separate lock file, because a lock on a file that is replaced would stay with the old inode.
         lock = FileChannel.open(

@@ -15,7 +15,6 @@ import io.cairn.server.search.lucene.Resources;
 import io.cairn.wal.Wal;
 import java.io.EOFException;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -204,7 +203,7 @@ final class Indexer implements AutoCloseable {
         if (index.needsRebuild()) {
             LocalFiles.deleteRecursively(path);
         }
-        Files.createDirectories(path);
+        LocalFiles.createDirectories(path);
         List<String> lineage = new ArrayList<>();
         context.shared(() -> {
             lineage.addAll(engine.lineage());
