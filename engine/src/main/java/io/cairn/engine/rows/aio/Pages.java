@@ -12,17 +12,29 @@ import java.nio.ByteOrder;
  * <p><i>Thread-safe.</i> No thread may access its buffer after {@link #close}.
  */
 public final class Pages implements AutoCloseable {
+    /** Memory of at least this size uses huge pages where the system offers them, because it is read at random. */
+    public static final int HUGE_BYTES = 2 << 20;
+
     private static final int READ_AND_WRITE = 3;
     private static final int PRIVATE_AND_ANONYMOUS = 0x22;
     private static final int MADV_DONTNEED = 4;
+    private static final int MADV_HUGEPAGE = 14;
 
+    private final long mapping;
+    private final long mappedBytes;
     private final long address;
     private final ByteBuffer buffer;
     private boolean isClosed; // guarded by this
 
     /** Maps memory that reads as zeros. */
     public Pages(int bytes) throws IOException {
-        address = SystemCall.MMAP.checked(0, bytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1);
+        boolean isHuge = bytes >= HUGE_BYTES;
+        mappedBytes = isHuge ? (long) bytes + HUGE_BYTES : bytes;
+        mapping = SystemCall.MMAP.checked(0, mappedBytes, READ_AND_WRITE, PRIVATE_AND_ANONYMOUS, -1);
+        address = isHuge ? (mapping + HUGE_BYTES - 1) & -HUGE_BYTES : mapping;
+        if (isHuge) {
+            SystemCall.MADVISE.call(address, bytes, MADV_HUGEPAGE, 0, 0);
+        }
         buffer = new Pointer(address).getByteBuffer(0, bytes).order(ByteOrder.LITTLE_ENDIAN);
     }
 
@@ -47,7 +59,7 @@ public final class Pages implements AutoCloseable {
     public synchronized void close() {
         if (!isClosed) {
             isClosed = true;
-            SystemCall.MUNMAP.call(address, buffer.capacity(), 0, 0, 0);
+            SystemCall.MUNMAP.call(mapping, mappedBytes, 0, 0, 0);
         }
     }
 }

@@ -22,7 +22,7 @@ public final class ReadQueue<T> implements AutoCloseable {
     public static final int MAX_READ_BYTES = 1 << 20;
 
     /** The memory that a queue takes at most. */
-    public static final int BYTES = 2 * MAX_READ_BYTES + (32 << 10);
+    public static final int BYTES = Pages.HUGE_BYTES;
 
     private static final int SECTOR_BYTES = 512;
     private static final int PAGE_BYTES = 4096;
@@ -32,7 +32,7 @@ public final class ReadQueue<T> implements AutoCloseable {
     /** A read takes consecutive units of the buffer, and is identified by the first. Most need only one. */
     private static final int UNIT_BYTES = 8 << 10;
 
-    private static final int UNITS = 2 * MAX_READ_BYTES / UNIT_BYTES;
+    private static final int UNITS = BYTES / UNIT_BYTES - 4; // the rest is for the kernel's structures
 
     // The fields of struct iocb and struct io_event. Both begin with the caller's data.
     private static final int CONTROL_BYTES = 64;

@@ -9,11 +9,15 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to that thread.</i>
  */
 final class Block {
+    private static final int LINE_BYTES = 64;
+    static final int MAX_TOUCHED_BYTES = 5 << 10;
+
     private ByteBuffer buffer = ByteBuffer.allocate(0);
     private int at;
     private int bytes;
     private @Nullable BlockRing ring;
     private long position;
+    private int unused; // keeps the touches from being optimized away
 
     /** @param inRing the ring that may replace the bytes, or null if they belong to this thread */
     void set(ByteBuffer memory, int from, int length, @Nullable BlockRing inRing, long atPosition) {
@@ -34,6 +38,15 @@ final class Block {
 
     int bytes() {
         return bytes;
+    }
+
+    /** Loads a small block into the CPU caches. These misses overlap, unlike those of a binary search. */
+    void touch() {
+        int sum = 0;
+        for (int i = at, end = at + bytes; i < end; i += LINE_BYTES) {
+            sum += buffer.get(i);
+        }
+        unused = sum;
     }
 
     /** Whether the bytes that have been read so far were those of this block. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cold;
 
+import io.cairn.engine.rows.Family;
 import java.io.IOException;
 import java.util.List;
 
@@ -15,7 +16,7 @@ final class BlockCache implements AutoCloseable {
         PARTITION,
         /** Rows so short that a block holds them better than the row cache does. They get the remaining memory. */
         SHORT_ROWS,
-        /** All other rows. They stay only long enough for a client that reads neighbouring keys. */
+        /** All other rows. They stay briefly, and only while clients read neighbouring keys. */
         RECENT
     }
 
@@ -25,9 +26,20 @@ final class BlockCache implements AutoCloseable {
     /** With the partitions of deleted files, those of the live ones need this much more, and are then never old. */
     private static final double PARTITION_ROOM = 1.5;
 
+    private static final int REMEMBERED_BITS = 11;
+
+    /** Each repeated use of a recent block admits this many others. */
+    private static final int CREDIT_PER_USE = 16;
+
+    private static final int MAX_CREDIT = 256;
+
     private final BlockRing partitions;
     private final BlockRing shortRows;
     private final BlockRing recent;
+
+    // Races on these two are harmless.
+    private final long[] remembered = new long[1 << REMEMBERED_BITS]; // the addresses of blocks that were not admitted
+    private int credit;
 
     BlockCache(long maxBytes) throws IOException {
         partitions = new BlockRing(maxBytes);
@@ -50,18 +62,34 @@ final class BlockCache implements AutoCloseable {
         return true;
     }
 
-    /** Points a block at a data block, or returns false. */
-    boolean findRows(long address, Block found) {
-        return recent.find(address, found) || shortRows.find(address, found);
+    /** Points a block at a data block, or returns false. Only those of META can have short rows. */
+    boolean findRows(Family family, long address, Block found) {
+        if (family == Family.META && shortRows.find(address, found)) {
+            return true;
+        }
+        boolean isRecent = recent.find(address, found);
+        if (isRecent) {
+            credit = Math.min(MAX_CREDIT, credit + CREDIT_PER_USE);
+        }
+        return isRecent;
     }
 
     void add(Kind kind, long address, Block block) throws IOException {
-        BlockRing ring = switch (kind) {
-            case PARTITION -> partitions;
-            case SHORT_ROWS -> shortRows;
-            case RECENT -> recent;
-        };
-        ring.add(address, block);
+        switch (kind) {
+            case PARTITION -> partitions.add(address, block);
+            case SHORT_ROWS -> shortRows.add(address, block);
+            case RECENT -> addRecent(address, block);
+        }
+    }
+
+    private void addRecent(long address, Block block) throws IOException {
+        int slot = (int) ((address * 0x9E3779B97F4A7C15L) >>> (Long.SIZE - REMEMBERED_BITS));
+        if (credit > 0 || remembered[slot] == address) {
+            credit = Math.max(0, credit - 1);
+            recent.add(address, block);
+        } else {
+            remembered[slot] = address;
+        }
     }
 
     /** Divides memory among the rings, given the size of the filters and indexes of all live files. */

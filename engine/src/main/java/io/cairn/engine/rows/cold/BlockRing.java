@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.cold;
 
+import io.cairn.engine.rows.sst.BlockHandle;
+import io.cairn.engine.rows.aio.ReadQueue;
 import io.cairn.engine.rows.aio.Pages;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
@@ -23,10 +25,10 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i> No thread may use it after {@link #close}.
  */
 final class BlockRing implements AutoCloseable {
-    static final int CHUNK_BYTES = 1 << 20;
+    static final int CHUNK_BYTES = Pages.HUGE_BYTES;
 
-    /** Leaves room for the header, and for the alignment of the read. */
-    static final int MAX_BLOCK_BYTES = CHUNK_BYTES - (16 << 10);
+    /** With its trailer, such a block fits into one read. */
+    static final int MAX_BLOCK_BYTES = ReadQueue.MAX_READ_BYTES - BlockHandle.TRAILER_BYTES;
 
     private static final int HEADER_BYTES = 16;
     private static final int ENTRY_BYTES = 16;
@@ -35,7 +37,7 @@ final class BlockRing implements AutoCloseable {
     /** There is a set for each typical block, so that few sets overflow. */
     private static final int BYTES_PER_SET = 4 << 10;
 
-    private static final int MAX_CHUNKS = 1 << 16;
+    private static final int MAX_CHUNKS = 1 << 15;
 
     /** A smaller ring would do little else than renew its blocks. */
     private static final int MIN_RENEWING_CHUNKS = 4;

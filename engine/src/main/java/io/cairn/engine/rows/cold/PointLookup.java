@@ -85,6 +85,10 @@ final class PointLookup {
         return Objects.requireNonNull(block);
     }
 
+    Family family() {
+        return Objects.requireNonNull(key.family());
+    }
+
     boolean needsRows() {
         return stage == Stage.ROWS;
     }
@@ -179,6 +183,9 @@ final class PointLookup {
             return SstFilter.mayContain(content.buffer(), content.at(), content.bytes(), hash)
                     ? Finding.MAYBE_IN_FILE
                     : Finding.NOT_IN_FILE;
+        }
+        if (content.bytes() <= Block.MAX_TOUCHED_BYTES && (stage == Stage.INDEX || stage == Stage.ROWS)) {
+            content.touch();
         }
         BlockCursor.Kind entries = needsRows() ? BlockCursor.Kind.ROWS : layout().indexKind();
         if (!cursor.open(content.buffer(), content.at(), content.bytes(), entries)

@@ -185,7 +185,7 @@ final class PointThread {
             if (address < 0 || lookup.block().bytes() > (needsRows ? shared.maxRowsBytes : BlockRing.MAX_BLOCK_BYTES)) {
                 lookup.decline();
             } else if (needsRows
-                    ? shared.cache.findRows(address, content)
+                    ? shared.cache.findRows(lookup.family(), address, content)
                     : shared.cache.findPartition(address, content)) {
                 hits++;
                 lookup.accept(content, cursor);
