@@ -310,6 +310,7 @@ class ArchitectureTest {
             new Arrow("server.acl", "server.command", "server.config"),
             new Arrow("server.blocking", "server.command", "server.session"),
             new Arrow("server.cluster.bus", "server.cluster"),
+            new Arrow("server.cluster.login"),
             new Arrow("server.cluster.node", "server.cluster", "server.cluster.bus", "server.command"),
             new Arrow("server.command"),
             new Arrow("server.command.geo", "server.command", "server.command.sortedsets"),
