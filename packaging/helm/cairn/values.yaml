@@ -113,7 +113,7 @@ ports:
   bus: 16379
   metrics: 9121
   sentinel: 26379
-# Admits only the release's own pods to the cluster bus, which has no password.
+# Admits only the release's own pods to the cluster bus, which has no login without auth or tls.
 networkPolicy: true
 clusterDomain: cluster.local
 

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   0  releases up to 1.3
  *   1  releases 1.4 and 1.5, see {@link UnnumberedProtocol}
- *   2  release 2.0: the number itself, and the IDs of data sets
+ *   2  release 2.0: the number itself, the IDs of data sets, and the login on the bus
  * </pre>
  *
  * <p>A release works with the previous one. Of two nodes, the newer one therefore uses only what the other's number includes,

@@ -115,6 +115,10 @@ final class InfoSections {
 
     private void cluster(InfoSection.Fields fields) {
         fields.add("cluster_enabled", configuration.isYes(ClusterDirectives.ENABLED) ? 1 : 0);
+        ClusterService cluster = parts.cluster();
+        if (cluster != null) {
+            cluster.addTo(fields);
+        }
         GroupService group = parts.group();
         if (group != null) {
             group.addTo(fields);

@@ -38,6 +38,7 @@ final class ReplicationWiring {
                         configuration,
                         engine,
                         this::replication,
+                        clients.users,
                         storage.broker,
                         clients.pause,
                         loops,

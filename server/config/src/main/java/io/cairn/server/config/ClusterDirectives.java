@@ -22,6 +22,10 @@ public final class ClusterDirectives {
             .range(0, 65535)
             .fixed()
             .doc("Port of the cluster bus; 0 for the client port plus 10000.");
+    public static final Directive BUS_PROTECTED_MODE = SECTION.directive(
+                    Kind.YES_NO, "cluster-bus-port-protected-mode", "yes")
+            .doc(
+                    "Whether peers on the cluster bus must log in if clients need a password. Redis, Valkey and Cairn 1.5 cannot, so they need no or tls-cluster to join. With no, anybody who reaches the bus port can take over the node.");
     public static final Directive NODE_TIMEOUT = SECTION.directive(Kind.INTEGER, "cluster-node-timeout", "15000")
             .range(1, Integer.MAX_VALUE)
             .shared()

@@ -51,7 +51,8 @@ public final class Directives {
             .shared()
             .doc("Maximum number of connected clients. It is lowered if the limit on open files is too low.");
     public static final Directive PROTECTED_MODE = NETWORK.directive(Kind.YES_NO, "protected-mode", "yes")
-            .doc("Whether clients on other machines are rejected while the default user has no password.");
+            .doc(
+                    "Whether clients and cluster bus peers on other machines are rejected while the default user has no password.");
     public static final Directive IO_TRANSPORT = NETWORK.directive(Kind.CHOICE, "io-transport", "auto")
             .choices("auto", "epoll", "io_uring", "nio")
             .fixed()

@@ -10,6 +10,7 @@ final class GroupProblems {
     static void detect(InfoValues snapshot, Problems found) {
         quorum(snapshot, found);
         joining(snapshot, found);
+        bus(snapshot, found);
         group(snapshot, found);
     }
 
@@ -72,6 +73,30 @@ final class GroupProblems {
                     "Stop no other node of the " + shardOrGroup(snapshot)
                             + " until it has caught up. If this persists, see its other problems and its line in the primary's INFO replication.");
         }
+    }
+
+    private static void bus(InfoValues snapshot, Problems found) {
+        if (!snapshot.has("bus_refused_peers")) {
+            return;
+        }
+        String peers = snapshot.text("bus_refused_peers");
+        StringBuilder remedy = new StringBuilder();
+        if (peers.contains("no_login") || peers.contains("wrong_password")) {
+            remedy.append("Give all nodes the same replication user and masterauth. ");
+        }
+        if (peers.contains("no_login")) {
+            remedy.append("Redis, Valkey and Cairn 1.5 need tls-cluster, or cluster-bus-port-protected-mode no. ");
+        }
+        if (peers.contains("protected_mode")) {
+            remedy.append("Set a password on all nodes, or protected-mode no. ");
+        }
+        if (peers.contains("unrelated")) {
+            remedy.append("A node of another group or cluster can join only with an empty directory. ");
+        }
+        found.warning(
+                "bus_peer_refused",
+                "Cluster bus connections between this node and these peers are refused: " + peers + ".",
+                remedy + "If a peer is not meant to be a member, find out why it connects.");
     }
 
     private static void group(InfoValues snapshot, Problems found) {

@@ -117,7 +117,7 @@ final class ClusterJoin {
                 meet(primary, primaries.get(0));
             }
         }
-        throw new Pending("the primaries to meet; they must reach each other's cluster bus port");
+        throw new Pending("the primaries to meet; they must reach each other's cluster bus port" + refusals());
     }
 
     private void addSlots(NodeView primary, BitSet slots) throws IOException {
@@ -228,7 +228,7 @@ final class ClusterJoin {
         }
         if (stranger != null) {
             throw new Pending(node.address() + " to reach " + stranger.address() + " on its bus port "
-                    + stranger.myself().busPort());
+                    + stranger.myself().busPort() + refusals());
         }
     }
 
@@ -255,6 +255,16 @@ final class ClusterJoin {
                 address.ip(),
                 Integer.toString(address.port()),
                 Integer.toString(other.myself().busPort()));
+    }
+
+    /** A clause for a message on nodes that do not meet, which is empty unless a node reports refused peers. */
+    String refusals() {
+        return survey.answers().stream()
+                .filter(node -> node.info().has("bus_refused_peers"))
+                .map(node -> "; " + node.address() + " reports refused bus connections with "
+                        + node.info().text("bus_refused_peers") + ", and cairn status shows the remedy")
+                .findFirst()
+                .orElse("");
     }
 
     /** The member with slots, or in a shard without slots the first member that is a primary. */

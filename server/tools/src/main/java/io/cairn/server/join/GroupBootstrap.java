@@ -45,7 +45,7 @@ final class GroupBootstrap {
                 join.change(seed, "CREATE");
             }
         }
-        throw new Rounds.Pending("the nodes to meet; they must reach each other's bus port");
+        throw new Rounds.Pending("the nodes to meet; they must reach each other's bus port" + join.refusals());
     }
 
     private NodeView seed(List<NodeView> all) throws IOException {

@@ -48,7 +48,8 @@ public final class GroupSetup {
                 for (NodeView other : all) {
                     if (!node.knows(other)) {
                         join.meet(node, other);
-                        throw new Rounds.Pending(node.address() + " to reach the bus port of " + other.address());
+                        throw new Rounds.Pending(
+                                node.address() + " to reach the bus port of " + other.address() + join.refusals());
                     }
                 }
             }

@@ -47,6 +47,8 @@ public record Header(
         FORCE_ACK(1),
         /** The sender supports extensions, and the message may contain some. */
         EXTENSIONS(2),
+        /** The sender asks for a login, in the first heartbeat of its connection. */
+        LOGIN(17),
         /** The sender is a primary that refuses its clients, because it does not hear from a majority of the voters. */
         ISOLATED(18),
         /** The sender is a primary that is in no deliberate wait, so its replicas should be able to follow it. */

@@ -35,6 +35,7 @@ final class Layout {
     static final int IP_BYTES = 46;
     static final int RESERVED_BYTES = 30;
     static final int PROTOCOL_AT = 2242;
+    static final int MARKS_AT = 2253;
     static final int MARKS_BYTES = 3;
     static final int GOSSIP_BYTES = 104;
     static final int UPDATE_BYTES = 8 + ID_BYTES + SLOTS_BYTES;

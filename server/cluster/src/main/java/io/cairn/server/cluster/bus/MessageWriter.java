@@ -46,6 +46,18 @@ public final class MessageWriter {
         return out.flip();
     }
 
+    /** Returns a copy of a serialized message with a further mark. */
+    public static ByteBuffer marked(ByteBuffer message, Header.Mark mark) {
+        ByteBuffer copy = ByteBuffer.allocate(message.remaining())
+                .put(message.duplicate())
+                .flip();
+        for (int i = 0; i < Layout.MARKS_BYTES; i++) {
+            int at = Layout.MARKS_AT + i;
+            copy.put(at, (byte) (copy.get(at) | (mark.bit() >> (i * Byte.SIZE))));
+        }
+        return copy;
+    }
+
     private static byte[] payload(ShardState state) {
         return (state.report().encode() + "\n" + state.openSlots().encode()).getBytes(StandardCharsets.ISO_8859_1);
     }

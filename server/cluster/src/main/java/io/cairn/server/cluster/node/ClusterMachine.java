@@ -349,7 +349,6 @@ public final class ClusterMachine {
             long before = node.pingSentMillis;
             messenger.heartbeat(link, node.isToMeet ? BusMessage.Type.MEET : BusMessage.Type.PING);
             node.pingSentMillis = before == 0 ? node.pingSentMillis : before;
-            node.isToMeet = false;
         }
         settle(false);
     }
@@ -369,6 +368,34 @@ public final class ClusterMachine {
     /** Returns whether the sender is a known node, and may therefore send pub/sub messages. */
     public synchronized boolean isKnown(String sender) {
         return nodes.find(sender) != null;
+    }
+
+    /** Returns whether the node is a member that has joined without a login, and has never logged in since. */
+    public synchronized boolean isExemptFromLogin(String id) {
+        KnownNode node = nodes.find(id);
+        return node != null && isExemptFromLogin(node);
+    }
+
+    private boolean isExemptFromLogin(KnownNode node) {
+        return node != nodes.myself() && !node.is(NodeFlag.HANDSHAKE) && !node.mustLogIn();
+    }
+
+    /** Returns the IDs of the members that are {@linkplain #isExemptFromLogin(String) exempt from the login}. */
+    public synchronized List<String> exemptFromLogin() {
+        return nodes.all().stream()
+                .filter(this::isExemptFromLogin)
+                .map(KnownNode::id)
+                .toList();
+    }
+
+    /** Records whether a node has been admitted with a login or without one. Returns false if it is no member. */
+    public synchronized boolean recordLogin(String id, boolean hasLoggedIn) {
+        KnownNode node = nodes.find(id);
+        if (node != null && node != nodes.myself()) {
+            node.mustLogIn(hasLoggedIn);
+            settle(false);
+        }
+        return node != null;
     }
 
     /** Handles a message from another node. */

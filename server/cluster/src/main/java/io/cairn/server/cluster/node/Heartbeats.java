@@ -122,6 +122,7 @@ final class Heartbeats {
         nodes.rename(node, header.sender());
         node.readmittedMillis = nodes.unban(header.sender()) ? ports.nowMillis() : 0;
         node.set(NodeFlag.HANDSHAKE, false);
+        node.isToMeet = false;
         node.heardMillis = ports.nowMillis();
         LOG.info("handshake completed node={} id={}", node, node.id());
     }
@@ -275,6 +276,7 @@ final class Heartbeats {
 
     private void heardOf(Gossip gossip, KnownNode by) {
         KnownNode node = nodes.add(gossip.id(), ports.nowMillis());
+        node.mustLogIn(true);
         node.address(gossip.ip(), gossip.port(), gossip.secondPort(), gossip.busPort());
         if (gossip.flags().contains(NodeFlag.REPLICA)) {
             node.beReplica(null);

@@ -31,6 +31,7 @@ final class KnownNode {
     private @Nullable KnownNode primary;
     private long configEpoch;
     private boolean isForeign;
+    private boolean mustLogIn;
 
     /** The slots that it owns; maintained by {@link KnownNodes}. */
     final BitSet slots = new BitSet(Topology.SLOTS);
@@ -79,7 +80,7 @@ final class KnownNode {
     long votedMillis;
     long offset;
 
-    /** Whether the first message to it must be a MEET, because it does not know this node yet. */
+    /** Whether the first message of each connection must be a MEET, because it has not answered one yet. */
     boolean isToMeet;
 
     /** Whether it was promoted from replica, so that its former primary may return as its replica. */
@@ -163,6 +164,18 @@ final class KnownNode {
     void foreign(boolean next) {
         if (isForeign != next) {
             isForeign = next;
+            changed.run();
+        }
+    }
+
+    /** Returns whether it has logged in on the bus, or is a new member that has not been admitted without a login. */
+    boolean mustLogIn() {
+        return mustLogIn;
+    }
+
+    void mustLogIn(boolean next) {
+        if (mustLogIn != next) {
+            mustLogIn = next;
             changed.run();
         }
     }

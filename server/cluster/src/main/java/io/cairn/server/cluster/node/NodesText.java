@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Slots are {@code n}, {@code a-b}, and on this node's line {@code [n->-id]} for a migrating slot and
  * {@code [n-<-id]} for an importing one. After the epochs, {@code lostSlots} lists the slots whose keys must be
  * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, {@code openSlots} holds the
- * replicated {@link OpenSlots}, and {@code foreignNodes} lists the {@linkplain KnownNode#isForeign foreign} nodes; Redis
- * ignores all four. Nodes in handshake are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have
- * voted in it.
+ * replicated {@link OpenSlots}, {@code foreignNodes} lists the {@linkplain KnownNode#isForeign foreign} nodes, and
+ * {@code loginNodes} those that {@linkplain KnownNode#mustLogIn must log in}; Redis ignores all five. Nodes in handshake
+ * are omitted. If the epochs are missing, the highest config epoch is used, and this node is assumed to have voted in it.
  *
  * <p><i>Immutable.</i>
  */
@@ -79,14 +80,17 @@ final class NodesText {
         if (!nodes.replicated.equals(OpenSlots.NONE)) {
             out.append(" openSlots ").append(nodes.replicated.encode());
         }
-        List<String> foreign = nodes.all().stream()
-                .filter(KnownNode::isForeign)
-                .map(KnownNode::id)
-                .toList();
-        if (!foreign.isEmpty()) {
-            out.append(" foreignNodes ").append(String.join(";", foreign));
-        }
+        ids(out, "foreignNodes", nodes, KnownNode::isForeign);
+        ids(out, "loginNodes", nodes, KnownNode::mustLogIn);
         return out.append('\n').toString();
+    }
+
+    private static void ids(StringBuilder out, String name, KnownNodes nodes, Predicate<KnownNode> isListed) {
+        List<String> ids =
+                nodes.all().stream().filter(isListed).map(KnownNode::id).toList();
+        if (!ids.isEmpty()) {
+            out.append(' ').append(name).append(' ').append(String.join(";", ids));
+        }
     }
 
     private static String ranges(BitSet slots) {
@@ -219,13 +223,21 @@ final class NodesText {
                     throw corrupt("\"" + open + "\" is not a list of open slots");
                 }
             }
-            for (String id : variable("foreignNodes")) {
+            others("foreignNodes").forEach(node -> node.foreign(true));
+            others("loginNodes").forEach(node -> node.mustLogIn(true));
+            return nodes;
+        }
+
+        /** Returns the other nodes whose IDs a variable lists. */
+        private List<KnownNode> others(String name) throws CorruptException {
+            List<KnownNode> listed = new ArrayList<>();
+            for (String id : variable(name)) {
                 KnownNode node = nodes.find(id(id));
                 if (node != null && node != nodes.myself()) { // An operator may have deleted its line.
-                    node.foreign(true);
+                    listed.add(node);
                 }
             }
-            return nodes;
+            return listed;
         }
 
         /** Returns the semicolon-separated values of a variable, or an empty list if it is missing. */

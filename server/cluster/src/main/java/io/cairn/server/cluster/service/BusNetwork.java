@@ -8,6 +8,8 @@ import io.cairn.server.cluster.bus.MemberNote;
 import io.cairn.server.cluster.bus.MessageReader;
 import io.cairn.server.cluster.bus.MessageReader.NoBusException;
 import io.cairn.server.cluster.bus.MessageWriter;
+import io.cairn.server.cluster.login.LoginException;
+import io.cairn.server.cluster.login.Side;
 import io.cairn.server.cluster.node.ClusterMachine;
 import io.cairn.server.cluster.node.Link;
 import io.cairn.server.cluster.node.Wire;
@@ -20,7 +22,6 @@ import io.cairn.server.tls.Tls;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -41,6 +42,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -59,9 +61,9 @@ import org.slf4j.LoggerFactory;
 /**
  * The sockets of the cluster bus. All run on the {@code bus} thread, which never blocks on the disk or on clients.
  *
- * <p>An accepted connection is unidentified until it carries a message from a known node. Unidentified connections get
- * a small heap allowance and an idle timeout, and the oldest is evicted when there are too many, so they cannot lock
- * out real nodes.
+ * <p>An accepted connection is unidentified until its {@link BusGate} admits a message from a known node. Unidentified
+ * connections get a small heap allowance and an idle timeout, and the oldest is evicted when there are too many, so they
+ * cannot lock out real nodes.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -92,9 +94,10 @@ final class BusNetwork implements Executor, AutoCloseable {
     private final Handshakes handshakes; // Confined to the bus thread.
     // Least recently active first; confined to the bus thread.
     private final Set<Input> accepted = new LinkedHashSet<>();
+    private final Set<Input> connections = new HashSet<>(); // Confined to the bus thread.
     private final AtomicLong overLimit = new AtomicLong();
     private final List<Channel> listeners = new ArrayList<>();
-    private @Nullable ClusterMachine machine;
+    private @Nullable BusAdmission admission;
     private volatile @Nullable GroupBus groupBus;
     private int unidentified;
 
@@ -131,9 +134,9 @@ final class BusNetwork implements Executor, AutoCloseable {
         return thread;
     }
 
-    /** Sets the state machine that receives events. Must be called before any socket is opened. */
-    void serve(ClusterMachine served) {
-        machine = served;
+    /** Sets the rules for peers, with the node that receives events. Must be called before any socket is opened. */
+    void serve(BusAdmission rules) {
+        admission = rules;
     }
 
     /** Makes this the bus of a standalone group. Must be called before any socket is opened. */
@@ -141,12 +144,12 @@ final class BusNetwork implements Executor, AutoCloseable {
         groupBus = bus;
     }
 
+    private BusAdmission admission() {
+        return Objects.requireNonNull(admission, "the cluster bus has no state machine yet");
+    }
+
     private ClusterMachine machine() {
-        ClusterMachine served = machine;
-        if (served == null) {
-            throw new IllegalStateException("the cluster bus has no state machine yet");
-        }
-        return served;
+        return admission().control().machine();
     }
 
     /** Returns the number of connections closed for exceeding the send buffer limit. */
@@ -245,12 +248,13 @@ final class BusNetwork implements Executor, AutoCloseable {
         group.scheduleAtFixedRate(() -> run(task), periodMillis, periodMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Closes stalled and idle unidentified connections. */
+    /** Closes stalled and idle unidentified connections, and those that should be opened again with a login. */
     private void closeTimedOut() {
         long now = clock.monotonicMillis();
         handshakes.closeTimedOut(now);
-        for (Input input : List.copyOf(accepted)) {
-            if (input.isBlockingOthers(now)) {
+        for (Input input : List.copyOf(connections)) {
+            if ((accepted.contains(input) && input.isBlockingOthers(now))
+                    || input.gate().shouldLogInAgain()) {
                 input.close();
             }
         }
@@ -272,6 +276,8 @@ final class BusNetwork implements Executor, AutoCloseable {
         private final HeapShare share = new HeapShare(heapBudget, this);
         private final Channel channel;
         private @Nullable Link link;
+        private volatile @Nullable BusGate gate;
+        private MemberNote note = MemberNote.EMPTY;
         private volatile boolean isUnauthenticated;
         private long heardMillis = clock.monotonicMillis();
 
@@ -280,9 +286,15 @@ final class BusNetwork implements Executor, AutoCloseable {
             this.link = link;
         }
 
+        private BusGate gate() {
+            return Objects.requireNonNull(gate, "the connection is not established");
+        }
+
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             Link wanted = link;
+            gate = new BusGate(admission(), channel, wanted == null ? Side.ACCEPTOR : Side.CONNECTOR, reader);
+            connections.add(this);
             if (wanted != null) {
                 machine().opened(wanted, this);
             } else {
@@ -327,9 +339,9 @@ final class BusNetwork implements Executor, AutoCloseable {
             ByteBuf in = (ByteBuf) message;
             try {
                 share.moved(in.readableBytes());
-                reader.receive(in.nioBuffer());
+                gate().receive(in.nioBuffer());
                 share.holds(reader.bufferedBytes());
-            } catch (NoBusException e) {
+            } catch (NoBusException | LoginException e) {
                 LOG.warn(
                         "closing cluster bus connection: protocol error from={} reason={}", remoteIp(), e.getMessage());
                 ctx.close();
@@ -342,6 +354,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         public void channelInactive(ChannelHandlerContext ctx) {
             known();
             accepted.remove(this);
+            connections.remove(this);
             share.holds(0);
             Link ended = link;
             if (ended != null) {
@@ -366,22 +379,22 @@ final class BusNetwork implements Executor, AutoCloseable {
 
         @Override
         public void received(BusMessage message) {
-            GroupBus bus = groupBus;
-            if (bus != null && bus.isFromAnotherGroup(message)) {
-                LOG.warn("closing cluster bus connection: the peer belongs to another group from={}", remoteIp());
-                channel.close();
-                return;
-            }
             Link open = link;
-            if (open != null) {
+            if (open != null && gate().admits(message)) {
+                String sender = message.header().sender();
+                GroupBus bus = groupBus;
+                if (bus != null) {
+                    bus.noted(sender, note);
+                }
                 heardMillis = clock.monotonicMillis();
                 if (accepted.remove(this)) {
                     accepted.add(this);
                 }
-                if (isUnauthenticated && machine().isKnown(message.header().sender())) {
+                if (isUnauthenticated && machine().isKnown(sender)) {
                     known();
                 }
                 machine().received(open, message);
+                gate().delivered(sender);
             }
         }
 
@@ -391,8 +404,8 @@ final class BusNetwork implements Executor, AutoCloseable {
         }
 
         @Override
-        public void noted(String sender, MemberNote note) {
-            Objects.requireNonNull(groupBus).noted(sender, note);
+        public void noted(String sender, MemberNote next) {
+            note = next;
         }
 
         @Override
@@ -402,17 +415,17 @@ final class BusNetwork implements Executor, AutoCloseable {
 
         @Override
         public int maxPublishBytes(String sender) {
-            return machine().isKnown(sender) ? MAX_PUBLISH_BYTES : 0;
+            return machine().isKnown(sender) && gate().trusts(sender) ? MAX_PUBLISH_BYTES : 0;
         }
 
         @Override
         public void send(BusMessage message) {
             ByteBuffer written = MessageWriter.write(message);
             GroupBus bus = groupBus;
-            ByteBuf bytes =
-                    Unpooled.wrappedBuffer(bus == null ? written : bus.own().addTo(written));
+            ByteBuffer bytes = bus == null ? written : bus.own().addTo(written);
+            BusMessage.Type type = message.type();
             // Always queued, or writes from the bus thread would overtake those from other threads.
-            BusNetwork.this.execute(() -> channel.writeAndFlush(bytes));
+            BusNetwork.this.execute(() -> gate().send(type, bytes));
             long max = maxQueuedBytes.getAsLong();
             if (max > 0 && waitingBytes() > max) {
                 LOG.warn(
@@ -442,7 +455,7 @@ final class BusNetwork implements Executor, AutoCloseable {
         @Override
         public long waitingBytes() {
             ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
-            return waiting == null ? 0 : waiting.totalPendingWriteBytes();
+            return gate().heldBytes() + (waiting == null ? 0 : waiting.totalPendingWriteBytes());
         }
     }
 
@@ -454,9 +467,8 @@ final class BusNetwork implements Executor, AutoCloseable {
 
     @Override
     public void close() {
-        ClusterMachine served = machine;
-        if (served != null) {
-            execute(served::end);
+        if (admission != null) {
+            execute(machine()::end);
         }
         listeners.forEach(listener -> listener.close().awaitUninterruptibly(1, TimeUnit.SECONDS));
         group.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly(5, TimeUnit.SECONDS);

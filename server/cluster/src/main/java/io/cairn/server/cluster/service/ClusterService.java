@@ -12,6 +12,7 @@ import io.cairn.replication.quorum.Report;
 import io.cairn.replication.quorum.Survival;
 import io.cairn.replication.replica.CatchUp;
 import io.cairn.replication.replica.ReplicaLink;
+import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.SlotData;
@@ -32,6 +33,7 @@ import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.config.TlsDirectives;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.heap.ClientBudget;
+import io.cairn.server.info.InfoSection;
 import io.cairn.server.net.LoopWatch;
 import io.cairn.server.peers.SourceAddress;
 import io.cairn.server.pubsub.Broker;
@@ -91,6 +93,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     private final NodesFile file;
     private final BusNetwork network;
     private final NodeControl control;
+    private final BusAdmission admission;
     private final MemberChecks memberChecks;
     private final boolean isGroup;
     private final GroupBus groupBus = new GroupBus(() -> control().topology(), this::nowMillis);
@@ -113,6 +116,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             Configuration configuration,
             Engine engine,
             Supplier<Replication> replication,
+            Users users,
             Broker broker,
             Pause pause,
             LoopWatch loops,
@@ -156,7 +160,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             close();
             throw new IOException(path + " is corrupt, " + e.getMessage() + "; fix it or restore it from a backup", e);
         }
-        network.serve(control.machine());
+        admission = new BusAdmission(new BusPasswords(configuration, users), control, new RefusedPeers(engine.clock()));
+        network.serve(admission);
         Topology saved = control.topology();
         if (isGroup) {
             network.forGroup(groupBus);
@@ -275,6 +280,21 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     /** Returns why this node could not follow a replica of its shard after a failover, by the replica's node ID. */
     public Map<String, String> unfollowableReplicas() {
         return memberChecks.failures();
+    }
+
+    /** Adds the fields on the admission of peers to INFO. */
+    public void addTo(InfoSection.Fields fields) {
+        boolean requiresLogin = admission.requiresLogin();
+        fields.add("bus_login_required", requiresLogin ? 1 : 0);
+        List<String> exempt = control.machine().exemptFromLogin();
+        if (requiresLogin && !exempt.isEmpty()) {
+            fields.add("bus_nodes_without_login", String.join(" ", exempt));
+        }
+        fields.add("bus_refused_connections", admission.refused().total());
+        List<String> refused = admission.refused().current();
+        if (!refused.isEmpty()) {
+            fields.add("bus_refused_peers", String.join("; ", refused));
+        }
     }
 
     /** Until a node has joined its standalone group, its replicas count as they do under Sentinel. */

@@ -2,8 +2,6 @@ package io.cairn.server.cluster.service;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
-import io.cairn.server.cluster.bus.BusMessage;
-import io.cairn.server.cluster.bus.Header;
 import io.cairn.server.cluster.bus.MemberNote;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a standalone group adds to the cluster bus: the notes of its nodes, and the refusal of other groups.
+ * What a standalone group adds to the cluster bus: the notes of its nodes.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -69,21 +67,5 @@ public final class GroupBus {
             duplicates.retain(notes.keySet());
         }
         duplicates.observe(sender, note.processToken(), monotonicMillis.getAsLong());
-    }
-
-    /**
-     * Whether a message is from a group that has no node in common with this one. If the two met, the primary of one
-     * would become a replica of the other.
-     */
-    boolean isFromAnotherGroup(BusMessage message) {
-        Topology now = topology.get();
-        Header header = message.header();
-        String primary = header.primary();
-        return message instanceof BusMessage.Heartbeat heartbeat
-                && now.owner(0) != null
-                && !header.slots().isEmpty()
-                && now.node(header.sender()) == null
-                && (primary == null || now.node(primary) == null)
-                && heartbeat.gossip().stream().allMatch(gossip -> now.node(gossip.id()) == null);
     }
 }

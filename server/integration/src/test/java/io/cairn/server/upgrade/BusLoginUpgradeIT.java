@@ -1,0 +1,124 @@
+package io.cairn.server.upgrade;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.server.CommandRun;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Upgrades nodes with a password from the {@link PreviousRelease}, which cannot log in on the bus, and goes back. A
+ * failover after each restart shows that the bus works.
+ */
+class BusLoginUpgradeIT {
+    private static final String[] OPTIONS = {
+        "--requirepass", "secret", "--masterauth", "secret", "--shutdown-timeout", "0"
+    };
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    private NodeGroup start(List<Program> programs, String... directives) throws IOException {
+        NodeGroup nodes = testbed.add(programs, directives);
+        for (Node node : nodes) {
+            node.logInAs("default", "secret");
+            if (node.isCairn()) {
+                node.with("--cluster-manual-failover-timeout", "" + Await.PATIENCE_MILLIS);
+            }
+        }
+        return nodes.start();
+    }
+
+    @Test
+    void aGroup() throws IOException {
+        Program release = PreviousRelease.program();
+        NodeGroup nodes = start(List.of(release, release, release), Presets.group(Presets.NEVER_MILLIS, OPTIONS));
+        CommandRun.withPassword("secret", "group", "create", nodes.get(0), nodes.get(1), nodes.get(2))
+                .exited(0);
+        upgradeAndGoBack(nodes, release);
+    }
+
+    @Test
+    void aCluster() throws IOException {
+        Program release = PreviousRelease.program();
+        NodeGroup nodes = start(List.of(release, release), Presets.cluster(Presets.NEVER_MILLIS, OPTIONS));
+        Cluster.create(nodes, 1);
+        upgradeAndGoBack(nodes, release);
+    }
+
+    /** Redis is a primary, and must vote in each failover of the other shard. */
+    @Test
+    void aClusterWithRedis() throws IOException {
+        Program release = PreviousRelease.program();
+        Program redis = Program.peer(PeerServer.REDIS_8_6);
+        NodeGroup nodes = start(List.of(release, redis, release), Presets.cluster(2_000, OPTIONS));
+        Cluster.create(nodes, 2);
+        upgradeAndGoBack(nodes.without(nodes.get(1)), release);
+    }
+
+    /** The first node of the shard is its primary. */
+    private void upgradeAndGoBack(NodeGroup shard, Program release) throws IOException {
+        shard.get(0).awaitReply("OK", "SET", "b", "value");
+        replaceAll(shard, Program.IN_PROCESS);
+        for (Node node : shard) {
+            String info = node.text("INFO", "cluster");
+            assertTrue(info.contains("bus_refused_connections:0"), info);
+            for (Node other : shard) {
+                String id = other.id();
+                Await.await(
+                        other + " logs in",
+                        () -> !Await.field(node.text("INFO", "cluster"), "bus_nodes_without_login")
+                                .contains(id));
+            }
+        }
+
+        Node last = shard.get(shard.size() - 1);
+        last.stop();
+        last.program(release).start();
+        for (Node node : shard.without(last)) {
+            node.awaitReply(last.busPort() + " (no_login)", "INFO", "health");
+            node.text("CONFIG", "SET", "cluster-bus-port-protected-mode", "no");
+        }
+        replaceAll(shard, release);
+        shard.get(0).awaitReply("value", "GET", "b");
+    }
+
+    /** Replaces the last node first, and makes each the primary, so that the first node is the primary again in the end. */
+    private void replaceAll(NodeGroup shard, Program program) throws IOException {
+        for (int i = shard.size() - 1; i >= 0; i--) {
+            Node node = shard.get(i);
+            node.stop();
+            node.program(program).start();
+            shard.awaitInSync(shard.size() - 1);
+            for (Node other : shard.without(node)) {
+                awaitAnswer(node, other);
+                awaitAnswer(other, node);
+            }
+            if (node.busCommand().equals("GROUP")) {
+                shard.awaitOne("the primary", Node::isPrimary).awaitCounting(2);
+            }
+            assertEquals("OK", node.reply(node.busCommand(), "FAILOVER"));
+            node.awaitReply("myself,master", node.busCommand(), "NODES");
+            shard.awaitInSync(shard.size() - 1);
+        }
+    }
+
+    private static void awaitAnswer(Node from, Node to) throws IOException {
+        String line = "(?ms).*^" + to.id() + " \\S+ (master|slave) \\S+ 0 \\S+ \\S+ connected.*";
+        Await.await(
+                to + " answers " + from,
+                () -> from.ask(from.busCommand(), "NODES").matches(line));
+    }
+}
