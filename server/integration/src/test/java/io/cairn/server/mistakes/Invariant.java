@@ -88,6 +88,9 @@ final class Invariant {
     /** Describes how the invariant is violated at this moment, or returns an empty string. */
     String violation() throws IOException {
         Set<String> lost = recovery.lost(recoverable);
+        Set<String> earlier = recovery.findEarlier(lost);
+        recoverable.removeAll(earlier); // pruning may end that at any time
+        lost.removeAll(earlier);
         if (!lost.isEmpty() && isBeyondRetention(lost)) {
             recoverable.removeAll(lost);
         } else if (!lost.isEmpty()) {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,6 +48,7 @@ final class Recovery {
     private final Map<Machine, Set<String>> observed = new HashMap<>();
 
     private final Map<Object, Set<String>> results = new HashMap<>();
+    private final Set<Point> restoredPoints = new LinkedHashSet<>();
 
     Recovery(Testbed testbed, Topology topology, List<Machine> machines) throws IOException {
         this.machines = machines;
@@ -79,6 +81,34 @@ final class Recovery {
         lost.removeAll(find(lost, (machine, place) -> place.isInArchive(), true));
         return lost;
     }
+
+    /**
+     * Returns those of the keys that a restore to an earlier end of a timeline recovers. A node logs the deletion of the
+     * keys of a slot that it has lost, so a restore to the end has them only until that is archived.
+     */
+    Set<String> findEarlier(Set<String> keys) throws IOException {
+        Set<String> found = new TreeSet<>();
+        for (Point point : restoredPoints) {
+            if (!found.containsAll(keys)) {
+                Path restored = point.machine.newPath();
+                Object[] command = {
+                    "backup",
+                    "restore",
+                    point.machine.archive,
+                    restored,
+                    "--timeline",
+                    point.timeline,
+                    "--offset",
+                    point.offset
+                };
+                found.addAll(succeeds(command) ? open(restored) : Set.of());
+            }
+        }
+        found.retainAll(keys);
+        return found;
+    }
+
+    private record Point(Machine machine, int timeline, long offset) {}
 
     private Set<String> find(Set<String> keys, BiPredicate<Machine, Place> places, boolean isThorough)
             throws IOException {
@@ -231,6 +261,7 @@ final class Recovery {
         Set<String> found = new HashSet<>();
         Set<String> later = new HashSet<>();
         for (Timeline timeline : timelines(machine)) {
+            restoredPoints.add(new Point(machine, timeline.number(), timeline.endOffset()));
             Set<String> keys = once(timeline.content(), () -> {
                 Path restored = machine.newPath();
                 return succeeds("backup", "restore", machine.archive, restored, "--timeline", timeline.number())
@@ -246,7 +277,7 @@ final class Recovery {
     }
 
     /** @param content the range of the timeline and its base backups, which change with what can be restored */
-    private record Timeline(int number, List<Object> content) {}
+    private record Timeline(int number, long endOffset, List<Object> content) {}
 
     /** Returns the timelines that have a base backup, the latest one first. */
     private static List<Timeline> timelines(Machine machine) {
@@ -261,7 +292,8 @@ final class Recovery {
             if (timeline.get("restorable").getAsBoolean()) {
                 int number = timeline.remove("number").getAsInt();
                 timeline.remove("to_time");
-                timelines.add(0, new Timeline(number, List.of(machine, timeline, listing.get("base_backups"))));
+                long end = timeline.get("to_offset").getAsLong();
+                timelines.add(0, new Timeline(number, end, List.of(machine, timeline, listing.get("base_backups"))));
             }
         }
         return timelines;
