@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.WantedKey;
 import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayList;
@@ -38,6 +39,11 @@ public final class DeclaredKeys {
             owners.add(owner);
         }
         return key;
+    }
+
+    /** Whether {@link #startLoad} can take the keys. */
+    public boolean usesPointReader() {
+        return store.pointReaderState() == PointReaderState.RUNNING;
     }
 
     /** The number of added keys that need a lookup. */

@@ -30,7 +30,7 @@ final class DryRuns {
     private static final int MAX_QUEUED = 4096;
 
     /** A command of a transaction or script, with its dry run. */
-    record Nested(byte[][] args, DryRun run) {}
+    record Nested(CommandTable.Entry entry, int db, byte[][] args, DryRun run) {}
 
     /** A command of a script needs rows that are not in memory. */
     record ScriptMiss(Nested command) implements Need {}
@@ -59,7 +59,7 @@ final class DryRuns {
             db = Transactions.selectedAfter(queued, databases, db);
             DryRun run = of(queued.entry(), db, queued.args());
             if (run != null && runs.size() < MAX_QUEUED) {
-                runs.add(new Nested(queued.args(), run));
+                runs.add(new Nested(queued.entry(), db, queued.args(), run));
             }
         }
         return runs;

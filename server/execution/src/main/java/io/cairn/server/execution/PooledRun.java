@@ -211,7 +211,9 @@ final class PooledRun implements Recipient {
             isComplete = prefetcher.load(ofScript.run(), own);
             request.waited().addNested(ofScript.args(), own);
         } else if (worker.requirements().isExec(request.entry())) {
-            loadTransaction(request, worker.batch().context().keyspace().state().databases());
+            int databases = worker.batch().context().keyspace().state().databases();
+            RequestLoader.loadTransaction(
+                    prefetcher, DryRuns.of(session.db(), session.transaction(), databases), request);
             isComplete = true;
         } else {
             DryRun run = DryRuns.of(request.entry(), session.db(), request.args());
@@ -219,15 +221,6 @@ final class PooledRun implements Recipient {
             isComplete = run != null && (prefetches == 0 ? load(request) : prefetcher.load(run, own));
         }
         prefetches = isComplete ? prefetches + 1 : Integer.MAX_VALUE;
-    }
-
-    private void loadTransaction(Request exec, int databases) {
-        List<DryRuns.Nested> commands = DryRuns.of(session.db(), session.transaction(), databases);
-        List<DiskWait> waits = commands.stream().map(each -> new DiskWait()).toList();
-        prefetcher.loadAll(commands.stream().map(DryRuns.Nested::run).toList(), waits);
-        for (int i = 0; i < commands.size(); i++) {
-            exec.waited().addNested(commands.get(i).args(), waits.get(i));
-        }
     }
 
     private boolean load(Request request) {

@@ -7,6 +7,7 @@ import io.cairn.engine.rows.DiskWait;
 import io.cairn.engine.rows.WantedKey;
 import io.cairn.platform.Switch;
 import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +31,8 @@ final class RequestLoader {
     /** No further request declares its keys once there are this many, because they could evict the first ones. */
     private static final int MAX_KEYS = 64;
 
-    /** The same with the point reader, which loads them within a much shorter time. */
+    // The same two limits with the point reader, which loads that many keys within a much shorter time.
+    private static final int MAX_POINT_ARGUMENTS = 4096;
     private static final int MAX_POINT_KEYS = 512;
 
     private final RowPrefetcher prefetcher;
@@ -87,7 +89,7 @@ final class RequestLoader {
 
     /** Returns the highest number of cold keys in one request. */
     private int declareAll() {
-        int maxKeys = prefetcher.hasPointReader() ? MAX_POINT_KEYS : MAX_KEYS;
+        int maxKeys = keys.usesPointReader() ? MAX_POINT_KEYS : MAX_KEYS;
         int maxPerRequest = 0;
         for (Request request : requests) {
             int before = keys.coldCount();
@@ -99,21 +101,42 @@ final class RequestLoader {
         return maxPerRequest;
     }
 
-    /** A write such as RENAME needs the values of only some of its keys, and is left to its dry run. */
     private List<WantedKey> declare(Request request) {
-        Command command = request.entry().command();
-        byte[][] args = request.args();
+        return declare(
+                keys, request.entry(), db, request.args(), request.waited().disk());
+    }
+
+    /** A write such as RENAME needs the values of only some of its keys, and is left to its dry run. */
+    private static List<WantedKey> declare(
+            DeclaredKeys into, CommandTable.Entry entry, int selected, byte[][] args, DiskWait owner) {
+        Command command = entry.command();
         boolean needsValues = !command.headsOnly().test(args);
-        boolean areKnown = request.entry().onlyKey() > 0
+        boolean areKnown = entry.onlyKey() > 0
                 || (command.otherKeys() == null
-                        && args.length <= MAX_ARGUMENTS
+                        && args.length <= (into.usesPointReader() ? MAX_POINT_ARGUMENTS : MAX_ARGUMENTS)
                         && (!needsValues || command.is(Flag.READONLY)));
         List<WantedKey> own = new ArrayList<>(1);
-        DiskWait owner = request.waited().disk();
-        if (areKnown && DryRuns.accessesOnlyKeys(request.entry()) && Switch.DECLARED_KEYS.isOn()) {
-            command.eachKey(db, args, (name, ofDb) -> own.add(keys.add(ofDb, name, needsValues, owner)));
+        if (areKnown && DryRuns.accessesOnlyKeys(entry) && Switch.DECLARED_KEYS.isOn()) {
+            command.eachKey(selected, args, (name, ofDb) -> own.add(into.add(ofDb, name, needsValues, owner)));
         }
         return own;
+    }
+
+    /** Loads the rows of the commands that a session has queued, and charges them to its EXEC. */
+    static void loadTransaction(RowPrefetcher prefetcher, List<DryRuns.Nested> commands, Request exec) {
+        List<DiskWait> waits = commands.stream().map(each -> new DiskWait()).toList();
+        for (int i = 0; i < commands.size() && prefetcher.hasPointReader(); ) {
+            DeclaredKeys some = prefetcher.declaredKeys();
+            for (; i < commands.size() && some.coldCount() < MAX_POINT_KEYS; i++) {
+                DryRuns.Nested command = commands.get(i);
+                declare(some, command.entry(), command.db(), command.args(), waits.get(i));
+            }
+            some.loadInBatch();
+        }
+        prefetcher.loadAll(commands.stream().map(DryRuns.Nested::run).toList(), waits);
+        for (int i = 0; i < commands.size(); i++) {
+            exec.waited().addNested(commands.get(i).args(), waits.get(i));
+        }
     }
 
     /** Loads what is still missing after {@link #loadKeys}. Returns false if it is too much, or unpredictable. */

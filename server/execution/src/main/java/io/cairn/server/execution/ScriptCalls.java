@@ -97,7 +97,10 @@ public final class ScriptCalls implements ScriptedCommands {
             DryRun run = e.need() == Need.Place.DISK && batch.mayWaitForDisk()
                     ? DryRuns.of(entry, session.db(), args)
                     : null;
-            throw run == null ? e : new WouldBlockException(new DryRuns.ScriptMiss(new DryRuns.Nested(args, run)));
+            throw run == null
+                    ? e
+                    : new WouldBlockException(
+                            new DryRuns.ScriptMiss(new DryRuns.Nested(entry, session.db(), args, run)));
         }
     }
 
