@@ -283,9 +283,9 @@ public final class Directives {
     public static final Directive ROCKS_DIRECT_READS = ROCKSDB.directive(Kind.CHOICE, "rocksdb-direct-reads", "auto")
             .choices("auto", "yes", "no")
             .fixed()
-            .doc(
-                    "Whether reads bypass the page cache. With auto, those of compactions always do, and all others if the"
-                            + " data is larger than memory at startup. While all reads do, compactions also write with direct I/O.");
+            .doc("Whether reads bypass the page cache. With auto, those of compactions always do, and all others if the"
+                    + " data is larger than memory at startup; keys are read directly and in batches as soon as it is."
+                    + " While all reads do, compactions also write with direct I/O.");
     public static final Directive ROCKS_FAMILY_OPTIONS = ROCKSDB.directive(Kind.TEXT, "rocksdb-family-options", "")
             .fixed()
             .doc("Additional column family options, as a RocksDB option string: name=value;name=value. The triggers"

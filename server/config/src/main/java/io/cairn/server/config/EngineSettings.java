@@ -253,7 +253,7 @@ public final class EngineSettings {
         });
         long sizedFor = number(Directives.MAXMEMORY);
         configuration.follow(Directives.MAXMEMORY, value -> {
-            // RocksDB's Java API cannot resize the block cache.
+            // The memory pool and its caches are sized when the store is opened.
             if (Long.parseLong(value) != sizedFor && !isInMemory()) {
                 LOG.warn(
                         "maxmemory changed; restart the server to resize the caches maxmemory={} in_use={}",
