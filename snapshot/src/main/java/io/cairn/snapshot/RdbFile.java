@@ -99,8 +99,7 @@ public final class RdbFile {
 
     private static long write(Path file, RdbHeader header, RdbWriteOptions options, Content content)
             throws IOException {
-        try (FileChannel channel = FileChannel.open(
-                file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
+        try (FileChannel channel = LocalFiles.create(file)) {
             RdbWriter writer = new RdbWriter(syncedInSteps(channel), options);
             writer.header(header);
             content.write(writer);

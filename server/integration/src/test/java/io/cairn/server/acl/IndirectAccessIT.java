@@ -54,14 +54,16 @@ final class IndirectAccessIT {
 
     /** Like an embedded server and {@code java -jar}, this server has the umask of its host, which is usually 022. */
     @Test
-    void createsDirectoriesOnlyForTheOwnerAndTheGroup(@TempDir Path root) throws IOException {
+    void createsDirectoriesAndDumpsOnlyForTheOwnerAndTheGroup(@TempDir Path root) throws IOException {
         Path parent = root.resolve("new");
         try (RunningServer ours = RunningServer.start("--dir", parent + "/data", "--archive-dir", parent + "/archive");
                 RawClient client = ours.connect()) {
             assertEquals("+OK\r\n", client.call("SET", "k", "v"));
+            assertEquals("+OK\r\n", client.call("SAVE"));
         }
         try (Stream<Path> paths = Files.walk(parent, 2)) {
-            for (Path each : paths.filter(Files::isDirectory).toList()) {
+            for (Path each : paths.filter(path -> Files.isDirectory(path) || path.endsWith("dump.rdb"))
+                    .toList()) {
                 String mode = PosixFilePermissions.toString(Files.getPosixFilePermissions(each));
                 assertTrue(mode.endsWith("---"), each + " " + mode);
             }
