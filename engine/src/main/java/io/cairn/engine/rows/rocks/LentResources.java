@@ -1,11 +1,13 @@
 package io.cairn.engine.rows.rocks;
 
 import com.sun.jna.Function;
+import com.sun.jna.Library;
 import com.sun.jna.Memory;
 import com.sun.jna.NativeLibrary;
 import com.sun.jna.Pointer;
 import io.cairn.engine.budget.OpenFiles;
 import io.cairn.engine.rows.StorageException;
+import java.util.Map;
 import org.rocksdb.Cache;
 import org.rocksdb.MutableDBOptions;
 import org.slf4j.Logger;
@@ -25,6 +27,9 @@ public final class LentResources {
     /** The size of {@code Dl_info}, whose first field is the path of a library. */
     private static final int LIBRARY_INFO_BYTES = 32;
 
+    /** JNA's default includes {@code RTLD_GLOBAL}, with which a RocksDB that is loaded later would be bound to this one. */
+    private static final int RTLD_LAZY = 1;
+
     private final RocksDatabase database;
     private final Function setCapacity;
 
@@ -33,7 +38,8 @@ public final class LentResources {
         this.database = database;
         String[] library = new String[1];
         database.whileOpen(() -> library[0] = library(database.tuning().cache()));
-        this.setCapacity = NativeLibrary.getInstance(library[0]).getFunction("rocksdb_cache_set_capacity");
+        this.setCapacity = NativeLibrary.getInstance(library[0], Map.of(Library.OPTION_OPEN_FLAGS, RTLD_LAZY))
+                .getFunction("rocksdb_cache_set_capacity");
     }
 
     /** A program that embeds the server may have loaded another RocksDB. The right one has the cache's virtual methods. */
