@@ -39,11 +39,12 @@ final class PointBatch implements LoadedKeys {
         return new PointLookup(key, this);
     }
 
-    /** Records that a lookup has ended. */
-    void ended() {
+    /** Records that a lookup has ended, and returns whether it was the last. */
+    boolean ended() {
         if (--unfinished == 0) {
             finish();
         }
+        return unfinished == 0;
     }
 
     /** Releases whoever waits, even if some lookups have not ended. */

@@ -15,10 +15,12 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +80,7 @@ final class PointThread {
     private final QueuedReads measured;
     private final BlockCursor cursor = new BlockCursor();
     private final Block content = new Block();
-    private final Deque<PointBatch> active = new ArrayDeque<>();
+    private final Set<PointBatch> active = new HashSet<>();
     private final Deque<PointLookup> ready = new ArrayDeque<>();
     private final Map<Long, Read> inFlight = new LinkedHashMap<>(); // oldest first
     private final List<OpenTables.Pin> pinned = new ArrayList<>();
@@ -91,9 +93,17 @@ final class PointThread {
     PointThread(String name, Shared shared) throws IOException {
         this.shared = shared;
         this.measured = new QueuedReads(shared.diskReads);
-        this.queue = new ReadQueue<>(shared.readsSectors, this::arrived);
-        this.plain = new Pages(shared.maxRowsBytes);
-        this.thread = Threads.startDaemon(name, this::run);
+        List<Runnable> undo = new ArrayList<>(List.of(decompressor::close));
+        try {
+            this.queue = new ReadQueue<>(shared.readsSectors, this::arrived);
+            undo.add(queue::close);
+            this.plain = new Pages(shared.maxRowsBytes);
+            undo.add(plain::close);
+            this.thread = Threads.startDaemon(name, this::run);
+            undo.clear();
+        } finally {
+            undo.forEach(Runnable::run); // a failed start is repeated for as long as the server runs
+        }
     }
 
     /** Queues a batch, which will be finished in any case. It does not block. */
@@ -126,7 +136,7 @@ final class PointThread {
             LOG.warn("the point reader has failed, and will be started again", e);
         } finally {
             isStopped = true;
-            finishAll(active);
+            active.forEach(PointBatch::finish);
             finishAll(started);
             queue.close();
             inFlight.values().forEach(read -> measured.end(read, read.begunNanos, Stopwatch.nanos()));
@@ -162,9 +172,6 @@ final class PointThread {
 
     /** Makes the lookups of the next batch ready, or returns false if there is none. */
     private boolean admit() {
-        while (!active.isEmpty() && active.element().done().isDone()) {
-            active.remove();
-        }
         PointBatch batch = started.poll();
         if (batch == null) {
             return false;
@@ -194,7 +201,9 @@ final class PointThread {
             }
         }
         shared.counts.ended(lookup.key());
-        lookup.batch().ended();
+        if (lookup.batch().ended()) {
+            active.remove(lookup.batch());
+        }
     }
 
     /** Makes a lookup wait for its block or for room in the queue. Returns false if it has been declined instead. */
