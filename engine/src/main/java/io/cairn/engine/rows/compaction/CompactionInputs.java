@@ -22,7 +22,7 @@ final class CompactionInputs {
      * Returns about the files that the compaction reads. It merges the files of each level that are in the range with all
      * that they overlap in the next level. Files of level 0 that overlap are merged together.
      *
-     * @param baseLevel the level into which level 0 is compacted
+     * @param baseLevel the level into which level 0 is compacted, or -1 for a universal compaction, which ignores the range
      * @param maxCompactionBytes RocksDB's limit on how much a file that it writes may overlap in the next level
      */
     static List<LiveFile> expected(
@@ -31,6 +31,9 @@ final class CompactionInputs {
             long maxCompactionBytes,
             byte @Nullable [] from,
             byte @Nullable [] to) {
+        if (baseLevel < 0) {
+            return files;
+        }
         List<LiveFile> inputs = new ArrayList<>();
         List<LiveFile> above = List.of();
         for (int level : files.stream().mapToInt(LiveFile::level).distinct().toArray()) {

@@ -672,9 +672,9 @@ public final class RocksDatabase {
         return compactsAutomatically(family) && property(family, "rocksdb.estimate-pending-compaction-bytes") > 0;
     }
 
-    /** The level into which level 0 of a column family is compacted. */
+    /** The level into which level 0 of a column family is compacted, or -1 unless the compaction style is leveled. */
     public int baseLevel(Family family) {
-        return (int) property(family, "rocksdb.base-level");
+        return (int) Long.parseUnsignedLong(text(family, "rocksdb.base-level"));
     }
 
     /** The number of level 0 files in a column family. */
