@@ -35,6 +35,8 @@ public enum Switch {
     VALUE_FIRST_PERCENT("cairn.value.first.percent", 85),
     /** When the point reader runs: with 0 never, with 1 in a store that exceeds the memory, with 2 always. */
     POINT_READS("cairn.point.reads", 1),
+    /** A larger store counts as exceeding the memory. */
+    POINT_STORE_BYTES("cairn.point.store.bytes", Long.MAX_VALUE),
     /** The most memory for its blocks. */
     POINT_CACHE_BYTES("cairn.point.cache.bytes", Long.MAX_VALUE),
     /** The most files that it keeps open. */

@@ -77,8 +77,7 @@ final class PointReaderKeeper {
             return;
         }
         PointReader reader = running;
-        boolean isNeeded =
-                readsDirectly || storeBytes > MachineMemory.read().limitBytes() / (reader == null ? 1 : STOP_PART);
+        boolean isNeeded = readsDirectly || storeBytes > memoryBytes() / (reader == null ? 1 : STOP_PART);
         if (reader != null && (!isNeeded || reader.hasFailed())) {
             stop();
             reader.giveBack();
@@ -93,6 +92,10 @@ final class PointReaderKeeper {
             reader.review(partitionBytes);
             state = PointReaderState.RUNNING;
         }
+    }
+
+    private static long memoryBytes() {
+        return Math.min(MachineMemory.read().limitBytes(), Switch.POINT_STORE_BYTES.value());
     }
 
     /** A flush that has not found the reader here has ended before the reader lists the files. */

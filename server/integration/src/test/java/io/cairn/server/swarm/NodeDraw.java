@@ -15,7 +15,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         List<String> options = new ArrayList<>();
         options.add("-Xmx" + (isInMemory ? "256m" : oneOf(random, "64m", "96m", "256m")));
         for (Switch each : Switch.values()) {
-            if (random.nextBoolean()) {
+            if (random.nextBoolean() || (each == Switch.POINT_VERIFY && random.nextBoolean())) {
                 options.add("-D" + each.property() + "=" + oneOf(random, values(each)));
             }
         }
@@ -43,6 +43,10 @@ record NodeDraw(List<String> options, List<String> directives) {
         return new NodeDraw(options, directives);
     }
 
+    boolean comparesPointReader() {
+        return options.contains("-D" + Switch.POINT_VERIFY.property() + "=1");
+    }
+
     /** The compiler requires values for every new switch. */
     private static String[] values(Switch each) {
         return switch (each) {
@@ -51,6 +55,7 @@ record NodeDraw(List<String> options, List<String> directives) {
             case REPLAY_COMMIT_KEYS -> new String[] {"3", "40", "100000"};
             case DECLARED_KEYS, WHOLE_FILTERS -> new String[] {"0", "1"};
             case POINT_READS -> new String[] {"0", "2", "2", "2"};
+            case POINT_STORE_BYTES -> new String[] {"0", "300000", "2000000"};
             case POINT_CACHE_BYTES -> new String[] {"1", "8000000"};
             case POINT_OPEN_FILES -> new String[] {"1", "3", "1000"};
             case POINT_VERIFY -> new String[] {"1"};
