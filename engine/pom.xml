@@ -19,6 +19,7 @@
     <!-- These have the same file name on every architecture, so only one of each can be unpacked. -->
     <cairn.jna.library>com/sun/jna/linux-x86-64/*</cairn.jna.library>
     <cairn.zstd.library>linux/amd64/*</cairn.zstd.library>
+    <cairn.lz4.library>net/jpountz/util/linux/amd64/*</cairn.lz4.library>
   </properties>
 
   <dependencies>
@@ -115,6 +116,14 @@
                     <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
                   </fileMappers>
                 </artifactItem>
+                <artifactItem>
+                  <groupId>at.yawk.lz4</groupId>
+                  <artifactId>lz4-java</artifactId>
+                  <includes>${cairn.lz4.library}</includes>
+                  <fileMappers>
+                    <org.codehaus.plexus.components.io.filemappers.FlattenFileMapper/>
+                  </fileMappers>
+                </artifactItem>
               </artifactItems>
               <outputDirectory>${project.build.directory}/native</outputDirectory>
             </configuration>
@@ -147,6 +156,7 @@
       <properties>
         <cairn.jna.library>com/sun/jna/linux-aarch64/*</cairn.jna.library>
         <cairn.zstd.library>linux/aarch64/*</cairn.zstd.library>
+        <cairn.lz4.library>net/jpountz/util/linux/aarch64/*</cairn.lz4.library>
       </properties>
     </profile>
 
