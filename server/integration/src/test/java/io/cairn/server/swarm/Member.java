@@ -41,14 +41,22 @@ final class Member {
     private final Random random;
     private final boolean needsMaxDisk;
     private final Consumer<String> history;
+    private final PointAnswers answers;
     private Path archive;
+    private boolean comparesPointReader;
 
     /**
      * @param trace the file to which its replays append their mechanisms
      * @param needsMaxDisk whether each start on disk sets {@code maxdisk}, rather than only some
      * @param history receives a description of each start
      */
-    Member(Testbed testbed, Path trace, Random random, boolean needsMaxDisk, Consumer<String> history)
+    Member(
+            Testbed testbed,
+            Path trace,
+            Random random,
+            boolean needsMaxDisk,
+            Consumer<String> history,
+            PointAnswers answers)
             throws IOException {
         this.node =
                 testbed.add(Program.CAIRN, "--save", "", "--shutdown-timeout", "0", "--archive-shutdown-timeout", "0");
@@ -60,6 +68,7 @@ final class Member {
         this.random = random;
         this.needsMaxDisk = needsMaxDisk;
         this.history = history;
+        this.answers = answers;
     }
 
     /** Starts the node as a replica, or as a primary if it is given none. */
@@ -76,6 +85,7 @@ final class Member {
         NodeDraw draw = NodeDraw.of(random, isInMemory, needsMaxDisk);
         history.accept("starting " + node + " with " + String.join(" ", draw.options()) + " "
                 + String.join(" ", draw.directives()));
+        comparesPointReader = draw.comparesPointReader();
         List<String> options = options(draw);
         options.add("-D" + SwarmServer.CONTROLS_PROPERTY + "=" + controlsFile);
         Program program = Program.main(SwarmServer.class);
@@ -122,6 +132,7 @@ final class Member {
     /** Kills the node. Sometimes it also loses its journal, as in a reboot, so that recovery has more to replay. */
     void crash() throws IOException {
         assertEquals("0", infoOr("wal_replay_fallbacks", "0"), "the fallbacks of " + node);
+        checkPointReader();
         node.kill();
         if (random.nextInt(3) > 0) {
             history.accept("deleting the journal of " + node);
@@ -132,6 +143,10 @@ final class Member {
                 }
             }
         }
+    }
+
+    void checkPointReader() throws IOException {
+        answers.check(node, comparesPointReader);
     }
 
     /** Makes later reads of the node's keys go to the disk, unless they are cached. */

@@ -35,14 +35,14 @@ final class Swarm {
     private long hourMillis = Instant.parse("2020-01-01T00:00:00Z").toEpochMilli();
 
     /** @param trace the file to which all replays append their mechanisms */
-    Swarm(Testbed testbed, long seed, Path trace) throws IOException {
+    Swarm(Testbed testbed, long seed, Path trace, PointAnswers answers) throws IOException {
         random = new Random(seed);
         reference = new Reference(testbed);
         writes = new Writes(
                 random, () -> hourMillis + TTL_HOURS.get(random.nextInt(TTL_HOURS.size())) * HOUR_MILLIS - 60_000);
         boolean bothHaveMaxDisk = random.nextInt(8) == 0; // as the manual advises; separate draws would rarely agree
-        primary = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info);
-        replica = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info);
+        primary = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info, answers);
+        replica = new Member(testbed, trace, random, bothHaveMaxDisk, LOG::info, answers);
     }
 
     void run(int rounds) throws IOException, InterruptedException {
@@ -57,6 +57,7 @@ final class Swarm {
         }
         reference.verify(primary.node, "primary");
         for (Member member : List.of(replica, primary)) {
+            member.checkPointReader();
             member.node.stop();
             DirectoryHealth.require(member.node.directory());
         }
@@ -198,6 +199,7 @@ final class Swarm {
         reference.verify(replica.node, "replica");
         reference.awaitCounts(replica.node);
         for (Member member : List.of(primary, replica)) {
+            member.checkPointReader();
             assertEquals("", member.infoOr("diverged_reason", ""), "the divergence of " + member.node);
             assertTrue(!member.node.log().contains("ignoring replay hints"), member.node + " has contradicted a hint");
         }

@@ -1,6 +1,7 @@
 package io.cairn.server.swarm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.Mechanism;
@@ -21,6 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Gives each start of each node its own thresholds and switches, so that a primary, its replica and their recoveries take
  * different paths for the same write. All must have the data of Redis, and none may need the fallback of its replay.
+ * Most nodes also compare each answer of their point reader with RocksDB.
  *
  * <p>The nodes record which mechanisms met in one replayed unit, and the test logs a table of the pairs.
  *
@@ -32,6 +34,7 @@ final class SwarmIT {
     private static final Logger LOG = LoggerFactory.getLogger(SwarmIT.class);
     private static final int SEEDS_FOR_ALL_PAIRS = 60;
     private static final Meetings MEETINGS = new Meetings();
+    private static final PointAnswers ANSWERS = new PointAnswers();
 
     private static int seeds;
 
@@ -44,11 +47,12 @@ final class SwarmIT {
         LOG.info("seed={}", seed);
         Path trace = Files.createFile(testbed.directory().resolve("trace"));
         try {
-            new Swarm(testbed, seed, trace).run(Tier.choose(4, 8));
+            new Swarm(testbed, seed, trace, ANSWERS).run(Tier.choose(4, 8));
         } finally {
             MEETINGS.add(trace);
             seeds++;
             LOG.info("the seeds in which two mechanisms have met, of {}:{}", seeds, MEETINGS);
+            LOG.info("the most keys of one point reader {}", ANSWERS);
         }
     }
 
@@ -59,7 +63,9 @@ final class SwarmIT {
         }
         assertEquals(List.of(), MEETINGS.unexpected(), "pairs that are listed as impossible, but have met");
         assertTrue(MEETINGS.has(Mechanism.TRANSACTION), "the nodes have traced their replays");
+        assertFalse(ANSWERS.hasOnlyDeclined(), ANSWERS::toString);
         if (seeds >= SEEDS_FOR_ALL_PAIRS) {
+            assertTrue(ANSWERS.hasCompared(), "no answer of a point reader has been compared with RocksDB");
             assertEquals(List.of(), MEETINGS.missing(), "pairs that have never met");
         }
     }
