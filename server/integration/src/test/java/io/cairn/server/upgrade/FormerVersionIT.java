@@ -614,7 +614,9 @@ class FormerVersionIT {
             for (ZipEntry file = files.getNextEntry(); file != null; file = files.getNextEntry()) {
                 Path to = into.resolve(file.getName());
                 Files.createDirectories(Objects.requireNonNull(to.getParent()));
-                Files.copy(files, to);
+                if (!file.isDirectory()) {
+                    Files.copy(files, to);
+                }
             }
         }
     }
