@@ -23,6 +23,7 @@ import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.LaterWrites;
 import io.cairn.engine.replay.Replay;
 import io.cairn.engine.replay.WalTail;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
@@ -111,14 +112,13 @@ final class KeyspaceReplacer {
                 primary == null ? WalIdentity.of(snapshot.state().identity().id()) : primary;
         Keyspace old = active.keyspace();
         if (!(old.wal() instanceof Wal wal)) {
-            LostWrites.reportBeforeFullResync(old.state(), known);
+            LostWrites.reportBeforeFullResync(old, known);
             return;
         }
-        LostWrites.keepBeforeFullResync(data, wal, old.state(), known, primary != null, discarded);
+        LostWrites.keepBeforeFullResync(data, wal, old, known, primary != null, discarded);
         if (mayHaveData(old) && !isContinuedBy(known, snapshot.end())) {
             // The other shards of a cluster have the function libraries of a node that has been drained.
-            boolean isDrained =
-                    old.state().hasSlots() && old.lagBytes() == 0 && old.state().ownKeys() == 0;
+            boolean isDrained = old.state().hasSlots() && old.lagBytes() == 0 && !mayHaveOwnKeys(old);
             ReplacedNote note =
                     new ReplacedNote(old.state().allKeys(), discarded == Discarded.MAYBE_ACKNOWLEDGED && !isDrained);
             data.announceReplaced(active.generation().name(), context.clock().wallMillis(), note);
@@ -164,13 +164,17 @@ final class KeyspaceReplacer {
     static boolean mayHaveData(Keyspace keyspace) {
         try {
             return keyspace.lagBytes() > 0
-                    || keyspace.state().ownKeys() > 0
+                    || mayHaveOwnKeys(keyspace)
                     || Libraries.exist(keyspace.store())
                     || IndexDefinitions.exist(keyspace.state(), keyspace.store());
         } catch (StorageException e) {
             LOG.warn("cannot determine whether the old keyspace is empty; keeping it reason=\"{}\"", e.getMessage());
             return true;
         }
+    }
+
+    private static boolean mayHaveOwnKeys(Keyspace keyspace) {
+        return keyspace.mayHaveKeys(keyspace.state().ownSpaces(), ReadMode.DISK);
     }
 
     private Generation loaded(Staging staging) throws IOException {

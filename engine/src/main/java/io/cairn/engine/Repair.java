@@ -140,7 +140,7 @@ public final class Repair {
                     (copy, detached) -> {
                         repaired.set(copy);
                         long copied = copy.keyspace().state().allKeys();
-                        lostKeys[0] = state.ownKeys() - copied;
+                        lostKeys[0] = Math.max(0, state.ownKeys() - copied);
                         List<String> lines = new ArrayList<>(losses.lines());
                         lines.add("repaired into " + copy.name() + ": keys=" + copied + " lost_keys=" + lostKeys[0]
                                 + " offset=" + state.offset() + "\n");

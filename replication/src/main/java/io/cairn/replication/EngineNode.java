@@ -1,6 +1,7 @@
 package io.cairn.replication;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.engine.types.Libraries;
 import io.cairn.replication.quorum.Eligibility;
@@ -118,7 +119,7 @@ public final class EngineNode implements LocalNode {
 
     @Override
     public boolean isEmpty() {
-        return engine.keyspace().state().allKeys() == 0;
+        return !engine.keyspace().mayHaveKeys(ReadMode.MEMORY);
     }
 
     /** A commit in progress is in the WAL before its keys are counted. */

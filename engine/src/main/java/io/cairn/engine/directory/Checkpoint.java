@@ -4,10 +4,12 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.KeySearch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.rocks.FileChecksums;
@@ -139,13 +141,14 @@ public final class Checkpoint implements Closeable {
         pin.close();
     }
 
-    /** Number of keys in all databases. */
+    /** Returns the key count of all databases. */
     public long keys() {
-        long keys = 0;
-        for (int db = 0; db < state.databases(); db++) {
-            keys += state.keys(db);
-        }
-        return keys;
+        return state.allKeys();
+    }
+
+    /** Returns false only if there is certainly no key. It may read from disk. */
+    public boolean mayHaveKeys() {
+        return KeySearch.in(view, state, ReadMode.DISK_ONCE).isAnyInUse(state.allSpaces());
     }
 
     /** Makes {@link #drain} fail with an exception, on whichever thread it is running. */
@@ -180,11 +183,7 @@ public final class Checkpoint implements Closeable {
             sink.index(index);
         }
         drainImports(sink);
-        for (int db = 0; db < state.databases(); db++) {
-            if (state.keys(db) > 0) {
-                drain(db, sink);
-            }
-        }
+        drain(state.ownSpaces(), sink);
     }
 
     /** Like {@link #drain(EntrySink)}, for rows that do not change and that the caller has opened. */
@@ -196,17 +195,15 @@ public final class Checkpoint implements Closeable {
     /** Sends every key of a database to the sink, except keys that await deletion because their slot was lost. */
     public void drain(int db, EntrySink sink) throws IOException {
         if (state.hasSlots()) {
-            drain(spaces(), sink);
+            drain(state.ownSpaces(), sink);
         } else {
             drain(db, SystemRows.EMPTY, key -> true, sink);
         }
     }
 
-    /** Sends every key of the given slots to the sink, slot by slot. Requires cluster mode. */
-    public void drain(BitSet slots, EntrySink sink) throws IOException {
-        BitSet withKeys = new BitSet();
-        slots.stream().filter(slot -> state.keysOf(slot) > 0).forEach(withKeys::set);
-        try (KeyScan scan = scan(withKeys, 0, SystemRows.EMPTY)) {
+    /** Sends every key of the given spaces to the sink, space by space. */
+    public void drain(BitSet spaces, EntrySink sink) throws IOException {
+        try (KeyScan scan = scan(spaces, 0, SystemRows.EMPTY)) {
             scan.drain(key -> true, sink);
         }
     }
@@ -229,7 +226,7 @@ public final class Checkpoint implements Closeable {
 
     /** Starts a scan of the keys that {@link #drain(EntrySink)} sends, from a key in a space onwards. */
     public KeyScan scan(int fromSpace, byte[] fromKey) {
-        return scan(spaces(), fromSpace, fromKey);
+        return scan(state.ownSpaces(), fromSpace, fromKey);
     }
 
     /** Runs often while a scan is sorting, on the thread that waits for the next keys. An exception ends the scan. */
@@ -248,7 +245,7 @@ public final class Checkpoint implements Closeable {
             return scan(fromSpace, fromKey);
         }
         DeferredKeys deferred = new DeferredKeys(view, state, quota, path.resolveSibling(""), () -> report(listener));
-        return new KeyScan(view, state, spaces(), fromSpace, fromKey, () -> abandoned, deferred);
+        return new KeyScan(view, state, state.ownSpaces(), fromSpace, fromKey, () -> abandoned, deferred);
     }
 
     private void report(SortListener listener) {
@@ -273,19 +270,7 @@ public final class Checkpoint implements Closeable {
 
     /** Estimates the number of keys and element rows. Deleted collections count until they are compacted away. */
     public long estimatedRows() {
-        return spaces().stream().mapToLong(state::keysOf).sum() + view.estimatedRows(Family.ROWS);
-    }
-
-    /** The spaces that have keys, except for lost slots. */
-    private BitSet spaces() {
-        BitSet spaces = new BitSet();
-        for (int space = 0; space < state.spaces(); space++) {
-            spaces.set(space, state.keysOf(space) > 0);
-        }
-        if (state.hasSlots()) {
-            spaces.andNot(state.imports().lost());
-        }
-        return spaces;
+        return state.ownKeys() + view.estimatedRows(Family.ROWS);
     }
 
     @Override

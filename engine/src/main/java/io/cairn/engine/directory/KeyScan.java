@@ -3,6 +3,7 @@ package io.cairn.engine.directory;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.KeySearch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -41,15 +42,16 @@ public final class KeyScan implements AutoCloseable {
 
     private final RowView view;
     private final AppliedState state;
-    private final BitSet spaces;
     private final BooleanSupplier isAbandoned;
     private final ValueReadAhead ahead;
     private final @Nullable DeferredKeys deferred;
     private final int fromSpace;
     private final byte[] fromKey;
     private boolean isBeforeStart; // the keys are read only to defer them again
+    private BitSet spaces;
+    private boolean hasBegun;
     private int space;
-    private byte[] firstKey;
+    private byte[] firstKey = SystemRows.EMPTY;
     private @Nullable RowCursor cursor;
     private byte @Nullable [] unreadable; // the key whose meta row could not be read
 
@@ -69,8 +71,6 @@ public final class KeyScan implements AutoCloseable {
         this.fromSpace = fromSpace;
         this.fromKey = fromKey;
         this.isBeforeStart = deferred != null && deferred.isRepeated();
-        this.space = spaces.nextSetBit(isBeforeStart ? 0 : fromSpace);
-        this.firstKey = space == fromSpace && !isBeforeStart ? fromKey : SystemRows.EMPTY;
         this.ahead = new ValueReadAhead(view, this::read);
     }
 
@@ -176,7 +176,9 @@ public final class KeyScan implements AutoCloseable {
 
     /** Moves to the next key, and returns whether there is one. */
     private boolean advance() {
-        if (cursor != null) {
+        if (!hasBegun) {
+            begin();
+        } else if (cursor != null) {
             cursor.next();
         }
         while (space >= 0 && !cursor().valid()) {
@@ -185,6 +187,16 @@ public final class KeyScan implements AutoCloseable {
             firstKey = SystemRows.EMPTY;
         }
         return space >= 0;
+    }
+
+    /** Leaves out the empty spaces, because a cursor for each of thousands of slots would be slow. */
+    private void begin() {
+        if (spaces.cardinality() > 1) {
+            spaces = KeySearch.in(view, state, ReadMode.DISK_ONCE).inUse(spaces);
+        }
+        space = spaces.nextSetBit(isBeforeStart ? 0 : fromSpace);
+        firstKey = space == fromSpace && !isBeforeStart ? fromKey : SystemRows.EMPTY;
+        hasBegun = true;
     }
 
     private ValueReadAhead.Key current() {
@@ -227,6 +239,7 @@ public final class KeyScan implements AutoCloseable {
 
     @Override
     public synchronized void close() {
+        hasBegun = true;
         space = -1;
         ahead.close();
         closeCursor();

@@ -1,8 +1,10 @@
 package io.cairn.engine.directory;
 
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
@@ -131,14 +133,14 @@ public final class LostWrites implements WalTail.Changes, Closeable {
     public static void keepBeforeFullResync(
             DataDirectory data,
             Wal wal,
-            AppliedState state,
+            Keyspace keyspace,
             WalIdentity primary,
             boolean hasAllIds,
             Discarded discarded) {
-        WalIdentity own = state.identity();
+        WalIdentity own = keyspace.state().identity();
         long end = wal.end();
         long common = own.commonEnd(primary);
-        if (!mayLoseWrites(state, common, end)) {
+        if (!mayLoseWrites(keyspace, common, end)) {
             return;
         }
         try {
@@ -159,15 +161,16 @@ public final class LostWrites implements WalTail.Changes, Closeable {
     }
 
     /** Logs that a full resynchronization is about to discard writes of a node without a WAL, if it may. */
-    public static void reportBeforeFullResync(AppliedState state, WalIdentity primary) {
+    public static void reportBeforeFullResync(Keyspace keyspace, WalIdentity primary) {
+        AppliedState state = keyspace.state();
         WalIdentity own = state.identity();
-        if (mayLoseWrites(state, own.commonEnd(primary), state.offset())) {
+        if (mayLoseWrites(keyspace, own.commonEnd(primary), state.offset())) {
             warnDiscarded("the WAL is disabled, so they cannot be saved", own, state.offset());
         }
     }
 
-    private static boolean mayLoseWrites(AppliedState state, long commonEnd, long end) {
-        return commonEnd < end && (commonEnd >= 0 || state.allKeys() != 0);
+    private static boolean mayLoseWrites(Keyspace keyspace, long commonEnd, long end) {
+        return commonEnd < end && (commonEnd >= 0 || keyspace.mayHaveKeys(ReadMode.DISK));
     }
 
     private static void warnDiscarded(String detail, WalIdentity own, long end) {

@@ -14,6 +14,7 @@ import io.cairn.engine.rows.CompressionRatios;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SkippingCursor;
@@ -133,7 +134,7 @@ final class DiskAccounting {
             table = loadTable();
             lease = pool.count(table::bytes);
             if (isFirst) {
-                limit.open(bytes, isFileOutdated, context.keyspace().state().allKeys() > 0);
+                limit.open(bytes, isFileOutdated, context.keyspace().mayHaveKeys(ReadMode.DISK));
             }
         }
         table.form(context.settings().usageForm(), clock.wallMillis());

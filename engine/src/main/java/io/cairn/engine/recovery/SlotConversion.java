@@ -19,6 +19,7 @@ import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -59,11 +60,13 @@ final class SlotConversion {
     /** Returns a keyspace with the same data durably stored by slot. */
     static Keyspace run(Keyspace keyspace) throws IOException {
         AppliedState state = keyspace.state();
-        for (int db = 1; db < state.databases(); db++) {
-            if (state.keys(db) > 0) {
-                throw new IOException("You can't have keys in a DB different than DB 0 when in Cluster mode: database "
-                        + db + " has " + state.keys(db) + "; start with cluster-enabled no and move or delete them");
-            }
+        BitSet others = state.allSpaces();
+        others.clear(0);
+        int db = keyspace.search(ReadMode.DISK).withKeys(others).nextSetBit(0);
+        if (db >= 0) {
+            throw new IOException("You can't have keys in a DB different than DB 0 when in Cluster mode: database "
+                    + db + " has " + Math.max(1, state.keys(db))
+                    + "; start with cluster-enabled no and move or delete them");
         }
         return new SlotConversion(keyspace).convert();
     }

@@ -93,12 +93,10 @@ public final class ReadableKeys {
         }
         // Adjacent spaces share a scan, because a corrupt block can span thousands of slots.
         for (int first = 0, end; first < state.spaces(); first = Math.max(end, first + 1)) {
-            boolean hasKeys = false;
             for (end = first; isAdjacent(first, end); end++) {
                 spacesByNamespace.put(state.namespace(end), end);
-                hasKeys |= state.mayHaveKeys(end);
             }
-            if (hasKeys) {
+            if (end > first) {
                 copyRange(new RowRange(Family.META, start(first), end(end - 1)), sink);
             }
         }
@@ -223,7 +221,7 @@ public final class ReadableKeys {
 
     /** Compares the copy of a space with its key count, which can show that a corrupt range had no other keys. */
     private void recordLosses(int space) {
-        boolean isCounted = state.keysOf(space) > 0 || !state.mayHaveKeys(space);
+        boolean isCounted = state.isCounted(space);
         if (isCounted && copied[space] == state.keysOf(space)) {
             losses.keys().forget(space);
             return;

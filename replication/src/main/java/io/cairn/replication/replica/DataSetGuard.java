@@ -2,6 +2,8 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.DataSetId;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.wal.WalIdentity;
 import java.nio.file.Path;
 import java.util.List;
@@ -168,7 +170,10 @@ public final class DataSetGuard {
     }
 
     private boolean isEmptied(long snapshotKeys) {
-        return snapshotKeys * EMPTIED_RATIO < engine.keyspace().state().allKeys();
+        Keyspace own = engine.keyspace();
+        return snapshotKeys == 0
+                ? own.mayHaveKeys(ReadMode.DISK)
+                : snapshotKeys * EMPTIED_RATIO < own.state().allKeys();
     }
 
     private boolean isAccepted(PrimaryInfo primary, @Nullable String replicationId) {

@@ -4,10 +4,14 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +29,9 @@ public final class KeyWalk implements AutoCloseable {
     private final BitSet spaces; // the databases or slots to scan
     private final byte[] prefix;
     private final RowCursor rows;
+    /** Ranges of namespaces, from the key to before the value, in which a seek has found no row. */
+    private final NavigableMap<Integer, Integer> emptyRanges = new TreeMap<>();
+
     private int space;
     private int namespace;
     private byte @Nullable [] at; // namespace and key of the current row
@@ -76,12 +83,14 @@ public final class KeyWalk implements AutoCloseable {
 
     /** Moves to the first key. */
     public void seekToFirst() {
+        emptyRanges.clear();
         rows.seekToFirst();
         enter(spaces.nextSetBit(0));
     }
 
     /** Moves to the first key after the given one, which need not exist. */
     public void seekAfter(byte[] key) {
+        emptyRanges.clear();
         int of = batch.hasSlots() ? KeySlot.of(key) : spaces.nextSetBit(0);
         if (!spaces.get(of)) {
             seekToSlot(of);
@@ -101,6 +110,7 @@ public final class KeyWalk implements AutoCloseable {
 
     /** Moves to the first key of a slot, or of the next one that has any. */
     public void seekToSlot(int slot) {
+        emptyRanges.clear();
         rows.seek(SystemRows.namespaceStart(Integer.MAX_VALUE)); // discard the previous position
         enter(spaces.nextSetBit(slot));
     }
@@ -159,16 +169,34 @@ public final class KeyWalk implements AutoCloseable {
         for (int next = from; next >= 0; next = spaces.nextSetBit(next + 1)) {
             space = next;
             namespace = batch.namespace(next);
+            if (isKnownEmpty()) {
+                continue;
+            }
             readKey();
             if (!isWithin()) { // rarely needed: slot namespaces are consecutive until one is dropped
-                rows.seek(SystemRows.meta(namespace, prefix));
-                readKey();
+                seekNamespace();
             }
             if (isWithin()) {
                 return;
             }
         }
         at = null;
+    }
+
+    private boolean isKnownEmpty() {
+        Map.Entry<Integer, Integer> range = emptyRanges.floorEntry(namespace);
+        return range != null && namespace < range.getValue();
+    }
+
+    /** Remembers the namespaces that the seek passes, so that thousands of empty slots do not cost one seek each. */
+    private void seekNamespace() {
+        rows.seek(SystemRows.meta(namespace, prefix));
+        readKey();
+        byte[] row = at;
+        int found = row == null ? Integer.MAX_VALUE : MetaKey.namespace(row);
+        if (found > namespace) {
+            emptyRanges.put(namespace, found);
+        }
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.KeySearch;
 import io.cairn.engine.keyspace.state.SlotImports;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
@@ -60,7 +61,8 @@ public final class WholeDatabases {
     public long keys(int db) {
         batch.isolation().readsKeyspace();
         long keys = layout.keys(state(), db) + metas.addedKeys(isOf(db));
-        return keys - arriving().stream().mapToLong(this::keysInSlot).sum();
+        return Math.max(
+                0, keys - arriving().stream().mapToLong(this::keysInSlot).sum());
     }
 
     /** As {@link #keys}, but counts only the keys that have an expiry time. */
@@ -69,10 +71,10 @@ public final class WholeDatabases {
         BitSet spaces = new BitSet();
         spaces.set(db, batch.hasSlots() ? state().spaces() : db + 1);
         spaces.andNot(arriving());
-        return spaces.stream()
-                        .mapToLong(space -> layout.expiresOf(state(), space))
-                        .sum()
-                + metas.addedExpires(isOf(db));
+        long committed = spaces.stream()
+                .mapToLong(space -> layout.expiresOf(state(), space))
+                .sum();
+        return Math.max(0, committed + metas.addedExpires(isOf(db)));
     }
 
     /** Returns the keys that the batch has modified in a database, for a command that reads all its keys through an index. */
@@ -99,7 +101,7 @@ public final class WholeDatabases {
     public long keysInSlot(int slot) {
         batch.isolation().readsKeyspace();
         int namespace = batch.namespace(slot);
-        return layout.keysOf(state(), slot) + metas.addedKeys(entry -> entry.namespace == namespace);
+        return Math.max(0, layout.keysOf(state(), slot) + metas.addedKeys(entry -> entry.namespace == namespace));
     }
 
     /** Returns whether a slot is being imported or was lost, so that its keys are hidden from clients. */
@@ -107,24 +109,35 @@ public final class WholeDatabases {
         return arriving().get(slot);
     }
 
-    /** Returns the databases or slots that have keys visible to clients. */
+    /** Returns the databases or slots whose keys are visible to clients. */
     BitSet seen() {
-        BitSet seen = inUse();
+        batch.dependencies().readsKeyspace();
+        BitSet seen = state().allSpaces();
         seen.andNot(arriving());
         return seen;
     }
 
-    /** Databases or slots that have keys, or may have some that the batch has set. */
-    BitSet inUse() {
+    /** Returns those of the slots that have keys, uncommitted changes included, whatever their counts say. */
+    public BitSet withKeys(BitSet slots) {
+        batch.isolation().readsKeyspace();
+        return search().withKeys(slots);
+    }
+
+    private KeySearch search() {
         batch.dependencies().readsKeyspace();
+        return new KeySearch(
+                batch::namespace,
+                space -> layout.keysOf(state(), space),
+                (from, to) -> batch.rows().cursor(Family.META, from, to));
+    }
+
+    /** Returns those of the databases or slots that a flush must renew, because they have keys or a count. */
+    private BitSet inUse(BitSet spaces) {
         AppliedState state = state();
-        BitSet inUse = new BitSet(state.spaces());
-        for (int space = 0; space < state.spaces(); space++) {
-            if (layout.keysOf(state, space) > 0) {
-                inUse.set(space);
-            }
-        }
+        BitSet inUse = search().inUse(spaces);
         metas.visitInUse(entry -> inUse.set(state.space(entry.db, entry.key)));
+        spaces.stream().filter(space -> layout.expiresOf(state, space) > 0).forEach(inUse::set);
+        inUse.and(spaces);
         return inUse;
     }
 
@@ -178,7 +191,7 @@ public final class WholeDatabases {
     /** Flushes all non-empty databases in one layout change and returns the number of keys removed. */
     public long flushAll() {
         dropIndexes();
-        BitSet used = inUse();
+        BitSet used = inUse(state().allSpaces());
         if (batch.hasSlots()) {
             long keys = keys(0);
             if (!used.isEmpty()) {
@@ -221,7 +234,7 @@ public final class WholeDatabases {
         }
         batch.context.watches().notifyWatchers((of, key) -> of == db ? lost(db, key) : null);
         if (batch.hasSlots()) {
-            inUse().stream().forEach(change()::renew);
+            inUse(state().allSpaces()).stream().forEach(change()::renew);
         } else {
             change().renew(db);
         }
@@ -262,8 +275,7 @@ public final class WholeDatabases {
 
     /** Empties slots; returns those that had keys. */
     private BitSet renew(BitSet slots) {
-        BitSet dropped = inUse();
-        dropped.and(slots);
+        BitSet dropped = inUse(slots);
         batch.context.watches().notifyWatchers((db, key) -> dropped.get(KeySlot.of(key)) ? lost(db, key) : null);
         if (!dropped.isEmpty()) {
             dropped.stream().forEach(change()::renew);

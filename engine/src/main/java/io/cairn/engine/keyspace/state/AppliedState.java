@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.state;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StateKeys;
@@ -36,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>In cluster mode there is one database, and each hash slot is a namespace. The layout row then has one namespace per
  * slot, the applied row has no counts (n = 0), and each slot has a count row. A <em>space</em> is a slot in cluster mode
  * and a database index otherwise.
+ *
+ * <p>A count can be wrong, but is never negative. Only a {@link KeySearch} proves that a space is empty.
  *
  * <p>The layout row is written in format 16, or 17 in cluster mode. Its type is the code of {@link ValueType#INDEX} once the
  * rows have held the definition of a search index, and otherwise the preceding code. Earlier releases also wrote 2
@@ -245,6 +248,22 @@ public final class AppliedState {
         return keys.length();
     }
 
+    /** Returns a new set of all spaces. */
+    public BitSet allSpaces() {
+        BitSet all = new BitSet(spaces());
+        all.set(0, spaces());
+        return all;
+    }
+
+    /** Returns a new set of all spaces except the slots that another node has taken over. */
+    public BitSet ownSpaces() {
+        BitSet own = allSpaces();
+        if (hasSlots) {
+            own.andNot(imports.lost());
+        }
+        return own;
+    }
+
     /** Returns the space of a key: its database, or its slot in cluster mode. */
     public int space(int db, byte[] key) {
         return hasSlots ? KeySlot.of(key) : db;
@@ -255,9 +274,9 @@ public final class AppliedState {
         return keys.get(space);
     }
 
-    /** Returns whether a space has keys, or its count could not be read. */
-    public boolean mayHaveKeys(int space) {
-        return keysOf(space) > 0 || !hasAllCounts;
+    /** Returns whether the count of a space could be read. */
+    public boolean isCounted(int space) {
+        return keysOf(space) > 0 || hasAllCounts;
     }
 
     /** Returns the number of keys with an expiry in a space. */
@@ -271,7 +290,10 @@ public final class AppliedState {
         }
     }
 
-    private void count(int space, long moreKeys, long moreExpires) {
+    /** A count that was too low stops at zero, which brings it closer to the truth. */
+    private void count(int space, long addedKeys, long addedExpires) {
+        long moreKeys = Math.max(addedKeys, -keys.get(space));
+        long moreExpires = Math.max(addedExpires, -expires.get(space));
         CountRows all = rows;
         if (all != null) {
             all.count(space, moreKeys, moreExpires);
@@ -478,7 +500,7 @@ public final class AppliedState {
      * @throws StorageException if a row has an unknown format, or a database beyond the configured number holds keys
      */
     static AppliedState read(RowView view, byte[] applied, byte[] layout, int databases, boolean skipsCorrupt) {
-        AppliedState state = decodeLayout(ByteBuffer.wrap(layout), databases);
+        AppliedState state = decodeLayout(view, ByteBuffer.wrap(layout), databases);
         ByteBuffer row = ByteBuffer.wrap(applied);
         byte format = row.get();
         boolean wereMany = format == MANY_FORMAT;
@@ -509,13 +531,23 @@ public final class AppliedState {
     private void stored(int space, long keysOf, long expiresOf) {
         if (space < keys.length()) {
             count(space, keysOf, expiresOf);
-        } else if (keysOf > 0) {
-            throw new StorageException("database " + space + " holds keys, but databases is only " + keys.length()
-                    + ": raise it to at least " + (space + 1));
         }
     }
 
-    private static AppliedState decodeLayout(ByteBuffer row, int databases) {
+    /** Throws unless the stored databases beyond the configured number are empty. */
+    private static void requireNoKeys(RowView view, int[] stored, int databases) {
+        BitSet beyond = new BitSet();
+        beyond.set(databases, stored.length);
+        BitSet withKeys = new KeySearch(
+                        db -> stored[db], db -> 0, (from, to) -> view.cursor(Family.META, from, to, ReadMode.DISK))
+                .withKeys(beyond);
+        if (!withKeys.isEmpty()) {
+            throw new StorageException("database " + (withKeys.length() - 1) + " holds keys, but databases is only "
+                    + databases + ": raise it to at least " + withKeys.length());
+        }
+    }
+
+    private static AppliedState decodeLayout(RowView view, ByteBuffer row, int databases) {
         byte format = row.get();
         if (format < OLDEST_LAYOUT_FORMAT || format > SLOTS_FORMAT) {
             throw unknownFormat("layout", format, OLDEST_LAYOUT_FORMAT + " to " + SLOTS_FORMAT);
@@ -536,13 +568,11 @@ public final class AppliedState {
         }
         int nextNamespace = row.getInt();
         int stored = row.getInt();
-        // Stored databases beyond the configured number are accepted only if they are empty (see stored()).
-        int[] namespaces = new int[hasSlots ? stored : Math.max(databases, 1)];
-        for (int db = 0; db < stored; db++) {
-            int namespace = row.getInt();
-            if (db < namespaces.length) {
-                namespaces[db] = namespace;
-            }
+        int[] storedNamespaces = new int[stored];
+        Arrays.setAll(storedNamespaces, space -> row.getInt());
+        int[] namespaces = Arrays.copyOf(storedNamespaces, hasSlots ? stored : Math.max(databases, 1));
+        if (namespaces.length < stored) {
+            requireNoKeys(view, storedNamespaces, namespaces.length);
         }
         boolean grown = namespaces.length > stored;
         for (int db = stored; db < namespaces.length; db++) {

@@ -5,14 +5,17 @@ import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.OutcomeUnknownException;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.NoWal;
 import io.cairn.wal.Wal;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -288,6 +291,28 @@ public final class Keyspace implements AutoCloseable {
     /** Returns the applied state. */
     public AppliedState state() {
         return state;
+    }
+
+    /** Returns a search for the spaces that have keys. */
+    public KeySearch search(ReadMode mode) {
+        return KeySearch.in(store, state, mode);
+    }
+
+    /**
+     * Returns false only if these spaces are certainly empty. The result is also true if the store has failed, or if the
+     * mode forbids a disk read that would be needed.
+     */
+    public boolean mayHaveKeys(BitSet spaces, ReadMode mode) {
+        try {
+            return search(mode).isAnyInUse(spaces);
+        } catch (WouldBlockException | StorageException unknown) {
+            return true;
+        }
+    }
+
+    /** Like {@link #mayHaveKeys(BitSet, ReadMode)}, for the whole keyspace. */
+    public boolean mayHaveKeys(ReadMode mode) {
+        return mayHaveKeys(state.allSpaces(), mode);
     }
 
     /** Returns the replication offset: the end of the WAL, or the applied offset if there is no WAL. */

@@ -100,7 +100,7 @@ final class CheckpointCopy {
                         state.databases(),
                         state.hasSlots(),
                         version,
-                        checkpoint.keys(),
+                        checkpoint.mayHaveKeys() ? Math.max(1, checkpoint.keys()) : 0, // 0 marks an empty data set
                         copy(files(checkpoint, divergence), destination, corruption),
                         origin,
                         currentMillis(covered, state.offset(), now));

@@ -8,8 +8,25 @@ import java.util.BitSet;
  * <p><i>Thread-safe.</i>
  */
 public interface SlotData {
-    /** Returns the exact number of keys in the slot. */
+    /** Returns the key count of the slot. Zero proves that it is empty only after {@link #search}. */
     long keysIn(int slot);
+
+    /**
+     * Looks for keys in the rows of these slots, so that {@link #keysIn} and {@link #isEmpty} know of them even if the
+     * counts are too low. It may read from disk, so the caller must not hold the monitor of the state machine.
+     *
+     * @return whether any of the slots has a key
+     */
+    default boolean search(BitSet slots) {
+        return !mayHaveKeys(slots).isEmpty();
+    }
+
+    /** Returns those of the slots that are not certainly empty, without waiting for the disk. */
+    default BitSet mayHaveKeys(BitSet slots) {
+        BitSet counted = new BitSet();
+        slots.stream().filter(slot -> keysIn(slot) > 0).forEach(counted::set);
+        return counted;
+    }
 
     /** Returns whether an atomic slot migration is importing the slot, so that its keys are not served here yet. */
     boolean isArriving(int slot);
@@ -20,7 +37,7 @@ public interface SlotData {
      */
     BitSet lost();
 
-    /** Returns whether all slots are empty. */
+    /** Returns whether {@link #keysIn} is zero for all slots. */
     boolean isEmpty();
 
     /**

@@ -100,9 +100,7 @@ public final class RestoredData implements Closeable {
     }
 
     private List<? extends Reply> names(CommittableBatch batch, int db, byte[] pattern) {
-        return engine.keyspace().state().keys(db) == 0
-                ? List.of()
-                : ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items();
+        return ((Reply.Array) answer(batch, db, ascii("KEYS"), pattern)).items();
     }
 
     /**

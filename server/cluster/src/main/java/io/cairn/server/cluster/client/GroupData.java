@@ -25,6 +25,11 @@ public final class GroupData implements SlotData {
     }
 
     @Override
+    public boolean search(BitSet slots) {
+        return slots.cardinality() == Topology.SLOTS && keyspace.search(slots);
+    }
+
+    @Override
     public boolean isArriving(int slot) {
         return false;
     }

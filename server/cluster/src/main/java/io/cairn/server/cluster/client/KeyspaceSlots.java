@@ -3,12 +3,18 @@ package io.cairn.server.cluster.client;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedState;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.moves.KeyDeletion;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
@@ -25,6 +31,8 @@ public final class KeyspaceSlots implements SlotData {
     private final EngineContext context;
     private final CommittableBatch batch; // Its monitor guards itself and the following field.
     private final KeyDeletion deletion;
+    /** The spaces in which the last search has found keys although their counts were zero. */
+    private final Set<Integer> uncounted = ConcurrentHashMap.newKeySet();
 
     /** Creates a view of the engine's keyspace. */
     public KeyspaceSlots(EngineContext context) {
@@ -35,7 +43,29 @@ public final class KeyspaceSlots implements SlotData {
 
     @Override
     public long keysIn(int slot) {
-        return context.keyspace().state().keysOf(slot);
+        return Math.max(context.keyspace().state().keysOf(slot), uncounted.contains(slot) ? 1 : 0);
+    }
+
+    /** Without slots, as in a standalone group, this searches all databases. */
+    @Override
+    public boolean search(BitSet slots) {
+        Keyspace keyspace = context.keyspace();
+        AppliedState state = keyspace.state();
+        BitSet spaces = state.hasSlots() ? slots : state.allSpaces();
+        boolean isCounted = spaces.stream().anyMatch(space -> state.keysOf(space) > 0);
+        BitSet found = isCounted ? new BitSet() : keyspace.search(ReadMode.DISK).withKeys(spaces);
+        uncounted.removeIf(space -> spaces.get(space) && !found.get(space));
+        found.stream().forEach(uncounted::add);
+        return isCounted || !found.isEmpty();
+    }
+
+    @Override
+    public BitSet mayHaveKeys(BitSet slots) {
+        try {
+            return context.keyspace().search(ReadMode.MEMORY).inUse(slots);
+        } catch (WouldBlockException | StorageException unknown) {
+            return (BitSet) slots.clone();
+        }
     }
 
     @Override
@@ -45,8 +75,7 @@ public final class KeyspaceSlots implements SlotData {
 
     @Override
     public boolean isEmpty() {
-        AppliedState state = context.keyspace().state();
-        return (state.hasSlots() ? state.keys(0) : state.allKeys()) == 0;
+        return context.keyspace().state().allKeys() == 0 && uncounted.isEmpty();
     }
 
     @Override
@@ -58,6 +87,7 @@ public final class KeyspaceSlots implements SlotData {
     public boolean drop(BitSet slots) {
         synchronized (batch) {
             if (slots.cardinality() == Topology.SLOTS) {
+                search(slots);
                 runExclusively(() -> {
                     if (!isEmpty()) {
                         batch.whole().flushAll();
@@ -73,7 +103,11 @@ public final class KeyspaceSlots implements SlotData {
     /** Runs one step of the deletion. The keys are hidden from clients from the first call on. */
     private boolean dropSome(BitSet slots) {
         BitSet held = (BitSet) slots.clone();
-        slots.stream().filter(slot -> keysIn(slot) == 0).forEach(held::clear);
+        if (lost().intersects(slots)) { // Another search would scan the tombstones of the deleted keys.
+            slots.stream().filter(slot -> keysIn(slot) == 0).forEach(held::clear);
+        } else {
+            held.and(context.keyspace().search(ReadMode.DISK).inUse(slots));
+        }
         held.andNot(lost());
         if (!held.isEmpty()) {
             runExclusively(() -> {
@@ -87,6 +121,7 @@ public final class KeyspaceSlots implements SlotData {
         if (deletion.run(slots)) {
             return true;
         }
+        uncounted.removeIf(slots::get);
         if (lost().intersects(slots)) {
             runExclusively(() -> {
                 BitSet left = (BitSet) lost().clone();

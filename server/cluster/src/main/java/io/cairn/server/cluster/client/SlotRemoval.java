@@ -104,7 +104,7 @@ public final class SlotRemoval {
                 .expectRows(slots.stream()
                         .mapToLong(slot -> batch.whole().keysInSlot(slot))
                         .sum());
-        slots.stream().filter(slot -> batch.whole().keysInSlot(slot) > 0).forEach(slot -> delete(call, slot));
+        batch.whole().withKeys(slots).stream().forEach(slot -> delete(call, slot));
         return Reply.OK;
     }
 

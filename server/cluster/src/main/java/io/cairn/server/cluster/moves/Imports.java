@@ -145,10 +145,8 @@ public final class Imports implements AutoCloseable {
         boolean isArriving = context.keyspace().state().imports().arriving().values().stream()
                 .anyMatch(slots::intersects);
         require(!isArriving, "Slot is already being imported on the target by a different migration");
-        slots.stream()
-                .forEach(slot -> require(
-                        batch.whole().keysInSlot(slot) == 0,
-                        "Slot " + slot + " still holds keys from before, try again"));
+        int occupied = batch.whole().withKeys(slots).nextSetBit(0);
+        require(occupied < 0, "Slot " + occupied + " still holds keys from before, try again");
         control.requireDropped(slots); // A deletion in progress would also delete the imported keys.
         require(moves.begin(move) < 0, "Slot is already being imported on the target by a different migration");
         batch.whole().importing(name, slots);

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
+import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -25,6 +26,9 @@ public final class KeyDeletion {
 
     private final EngineContext context;
     private final CommittableBatch batch;
+    /** The slots that the deletion in progress has found empty. Another search would scan their tombstones again. */
+    private final BitSet emptied = new BitSet();
+
     private int begun = -1; // The slot whose deletion is in progress.
 
     /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
@@ -39,15 +43,44 @@ public final class KeyDeletion {
 
     /** Deletes keys for a few milliseconds. Returns whether keys remain. */
     public boolean run(BitSet slots) {
+        BitSet left = remaining(slots);
         long since = Stopwatch.nanos();
-        for (int slot = slots.nextSetBit(0); slot >= 0; slot = slots.nextSetBit(slot + 1)) {
-            while (context.keyspace().state().keysOf(slot) > 0) {
-                if (Stopwatch.nanos() - since > TIME_SLICE_NANOS || !deleteSome(slot)) {
+        for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
+            do {
+                if (Stopwatch.nanos() - since > TIME_SLICE_NANOS) {
                     return true;
                 }
+            } while (deleteSome(slot) && count(slot) > 0);
+            if ((count(slot) > 0 && !mayDelete()) || hasKeys(slot)) {
+                return true;
             }
+            emptied.set(slot);
         }
+        emptied.andNot(slots);
         return false;
+    }
+
+    private BitSet remaining(BitSet slots) {
+        BitSet left = new BitSet();
+        slots.stream().filter(slot -> !emptied.get(slot) || count(slot) > 0).forEach(left::set);
+        BitSet inUse = context.keyspace().search(ReadMode.DISK).inUse(left);
+        left.andNot(inUse);
+        emptied.or(left);
+        return inUse;
+    }
+
+    private boolean mayDelete() {
+        return context.deletesByItself() && context.failure() == null;
+    }
+
+    private long count(int slot) {
+        return context.keyspace().state().keysOf(slot);
+    }
+
+    private boolean hasKeys(int slot) {
+        BitSet only = new BitSet();
+        only.set(slot);
+        return !context.keyspace().search(ReadMode.DISK).withKeys(only).isEmpty();
     }
 
     /** Deletes some keys that no other batch has locked. Returns false if there were none. */
@@ -55,8 +88,7 @@ public final class KeyDeletion {
         context.admission().await(Writer.BACKGROUND);
         batch.begin();
         try {
-            boolean mayDelete = context.deletesByItself() && context.failure() == null;
-            List<byte[]> keys = mayDelete ? next(slot) : List.of();
+            List<byte[]> keys = mayDelete() ? next(slot) : List.of();
             if (keys.isEmpty()) {
                 return false;
             }

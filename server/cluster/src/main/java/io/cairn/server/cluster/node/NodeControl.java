@@ -5,6 +5,7 @@ import io.cairn.server.cluster.BusLink;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterControl.Failover;
 import io.cairn.server.cluster.Liveness;
+import io.cairn.server.cluster.SlotData;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.PromotionReason;
@@ -39,6 +40,7 @@ public final class NodeControl implements ClusterControl {
 
     private final Clock clock;
     private final ClusterMachine machine;
+    private final SlotData data;
     private final Executor bus;
     private final LongSupplier overLimit;
     private final List<Consumer<Topology>> followers = new CopyOnWriteArrayList<>();
@@ -67,6 +69,7 @@ public final class NodeControl implements ClusterControl {
             throw new IOException(e.getMessage(), e);
         }
         clock = ports.clock();
+        data = ports.slots();
         machine = new ClusterMachine(nodes, ports, this::publish);
         topology = nodes.topology();
     }
@@ -202,6 +205,7 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void replicate(String nodeId) {
+        search(0, Topology.SLOTS);
         run(operator -> operator.replicate(nodeId));
     }
 
@@ -230,6 +234,7 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void reset(boolean hard) {
+        search(0, Topology.SLOTS);
         run(operator -> operator.reset(hard));
     }
 
@@ -253,6 +258,7 @@ public final class NodeControl implements ClusterControl {
 
     @Override
     public void flushSlots() {
+        search(0, Topology.SLOTS);
         run(Operator::flushSlots);
     }
 
@@ -298,7 +304,15 @@ public final class NodeControl implements ClusterControl {
     @Override
     public void assign(int slot, String nodeId) {
         boolean isMine = nodeId.equals(topology.myself().id());
+        search(slot, slot + 1);
         run(operator -> operator.assign(slot, nodeId), isMine ? Messenger::whenNoted : Messenger::whenBound);
+    }
+
+    /** Precedes a command that requires empty slots, because the state machine must not wait for the disk. */
+    private void search(int fromSlot, int toSlot) {
+        BitSet slots = new BitSet();
+        slots.set(fromSlot, toSlot);
+        data.search(slots);
     }
 
     @Override

@@ -120,8 +120,9 @@ final class SlotClaims {
         if (now.isEmpty()) {
             return;
         }
+        BitSet inUse = ports.slots().mayHaveKeys(now);
         for (int slot = now.nextSetBit(0); slot >= 0; slot = now.nextSetBit(slot + 1)) {
-            if (ports.slots().keysIn(slot) == 0 && !ports.slots().lost().get(slot)) {
+            if (!inUse.get(slot) && !ports.slots().lost().get(slot)) {
                 now.clear(slot);
                 nodes.lost.clear(slot);
             }

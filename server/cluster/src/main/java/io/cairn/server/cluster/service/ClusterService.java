@@ -571,23 +571,23 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void drop(BitSet gone, boolean keepsCopy, Runnable dropped) {
         if (keepsCopy) {
-            keepCopy(0, () -> drop(0, gone, dropped));
+            keepCopy(0, gone, () -> drop(0, gone, dropped));
         } else {
             drop(0, gone, dropped);
         }
     }
 
     /** A node that has become a replica meanwhile deletes nothing, and needs no copy. */
-    private void keepCopy(long inMillis, Runnable kept) {
+    private void keepCopy(long inMillis, BitSet gone, Runnable kept) {
         role.run(inMillis, () -> {
             try {
-                if (engine.context().primary()) {
+                if (engine.context().primary() && slots.search(gone)) {
                     engine.keepCopy();
                 }
                 kept.run();
             } catch (IOException | RuntimeException e) {
                 LOG.error("cannot keep a copy of the keys of lost slots, retrying reason=\"{}\"", e.toString());
-                keepCopy(COPY_RETRY_MILLIS, kept);
+                keepCopy(COPY_RETRY_MILLIS, gone, kept);
             }
         });
     }

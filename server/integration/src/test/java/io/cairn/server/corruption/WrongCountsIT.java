@@ -1,0 +1,204 @@
+package io.cairn.server.corruption;
+
+import static io.cairn.testing.peer.Await.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.rows.ReadMode;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Catalog;
+import io.cairn.server.backup.tool.ToolRun;
+import io.cairn.testing.nodes.Cluster;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.RunningServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Checks that nothing skips or discards a key because the count of its database or slot is wrong. */
+final class WrongCountsIT {
+    private static final int OTHER_DB = 9;
+
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    private static void miscount(Node node, int db, String key, long moreKeys) {
+        Keyspace keyspace = node.server().context().keyspace();
+        keyspace.maintain(batch -> keyspace.state().count(db, key.getBytes(US_ASCII), moreKeys, moreKeys));
+    }
+
+    /** Writes keys that no count includes, and flushes them, so that only a disk read finds them. */
+    private static void setUncounted(Node node, int db, String... keys) throws IOException {
+        try (RespClient client = node.connect()) {
+            client.succeed("SELECT", db);
+            for (String key : keys) {
+                client.succeed("SET", key, "v", "EX", 100_000);
+                miscount(node, db, key, -1);
+            }
+        }
+        node.server().context().keyspace().flush();
+    }
+
+    private Node start(String directory) throws IOException {
+        return testbed.addOn(testbed.directory().resolve(directory), Program.IN_PROCESS, List.of())
+                .start();
+    }
+
+    private Node startWithUncountedKeys() throws IOException {
+        Node node = start("data");
+        setUncounted(node, 0, "a", "b");
+        setUncounted(node, OTHER_DB, "c");
+        assertEquals(0, node.server().context().keyspace().state().allKeys());
+        return node;
+    }
+
+    private static String text(Object reply) {
+        return reply instanceof byte[] bytes ? new String(bytes, US_ASCII) : reply.toString();
+    }
+
+    /** Returns the sorted keys of these databases, after checking that SCAN and KEYS agree. */
+    private static String keys(Node node, int... dbs) throws IOException {
+        List<String> listed = new ArrayList<>();
+        List<String> scanned = new ArrayList<>();
+        try (RespClient client = node.connect()) {
+            for (int db : dbs) {
+                client.succeed("SELECT", db);
+                ((List<?>) client.succeed("KEYS", "*")).forEach(key -> listed.add(text(key)));
+                String cursor = "0";
+                do {
+                    List<?> step = (List<?>) client.succeed("SCAN", cursor, "COUNT", 1);
+                    cursor = text(step.get(0));
+                    ((List<?>) step.get(1)).forEach(key -> scanned.add(text(key)));
+                } while (!cursor.equals("0"));
+            }
+        }
+        List<String> sorted = listed.stream().sorted().toList();
+        assertEquals(sorted, scanned.stream().sorted().toList());
+        return String.join(" ", sorted);
+    }
+
+    private static int slot(String key) {
+        return KeySlot.of(key.getBytes(US_ASCII));
+    }
+
+    @Test
+    void snapshotsAndBackupsHaveEveryKey() throws IOException {
+        Path archive = testbed.directory().resolve("archive");
+        Node node = startWithUncountedKeys();
+        assertEquals("a b c", keys(node, 0, OTHER_DB));
+
+        node.text("SAVE");
+        Path imported = Files.createDirectories(testbed.directory().resolve("imported"));
+        Files.copy(node.directory().resolve("dump.rdb"), imported.resolve("dump.rdb"));
+        assertEquals("a b c", keys(start("imported"), 0, OTHER_DB));
+
+        Node replica = start("replica");
+        replica.follow(node);
+        replica.awaitInfo("master_link_status:up");
+        assertEquals("a b c", keys(replica, 0, OTHER_DB));
+
+        node.stop();
+        node.start("--archive-dir", archive.toString());
+        await("a base backup exists", () -> {
+            String info = node.text("INFO", "persistence");
+            return info.contains("backup_in_progress:0")
+                    && !info.contains("backup_last_time:0")
+                    && node.call("BACKUP", "FLUSH") instanceof Long;
+        });
+        assertTrue(Catalog.read(Archive.open(archive.toString())).bases().get(0).keys() > 0);
+        ToolRun.succeed("restore", archive, testbed.directory().resolve("restored"));
+        assertEquals("a b c", keys(start("restored"), 0, OTHER_DB));
+    }
+
+    @Test
+    void deletionsFindEveryKeyAndNoCountBecomesNegative() throws IOException {
+        Node node = startWithUncountedKeys();
+        assertTrue(List.of("a", "b").contains(node.text("RANDOMKEY")));
+        assertEquals(0L, node.call("EVAL", "redis.call('DEL', KEYS[1]) return redis.call('DBSIZE')", 1, "a"));
+        assertEquals(0L, node.call("DBSIZE"));
+        assertEquals(0, node.server().context().keyspace().state().allExpires());
+        node.text("FLUSHDB");
+        assertEquals("c", keys(node, 0, OTHER_DB));
+
+        miscount(node, 0, "absent", 3);
+        assertNull(node.call("RANDOMKEY"));
+        node.text("FLUSHALL");
+        assertEquals("", keys(node, 0, OTHER_DB));
+        assertFalse(node.server().context().keyspace().mayHaveKeys(ReadMode.DISK));
+    }
+
+    @Test
+    void aStartDoesNotDropADatabase() throws IOException {
+        Node node = startWithUncountedKeys();
+        node.stop();
+        String data = node.directory().toString();
+        Exception tooFew = assertThrows(Exception.class, () -> RunningServer.start("--dir", data, "--databases", "4"));
+        assertTrue(String.valueOf(tooFew.getMessage()).contains("database 9 holds keys"), tooFew.toString());
+        Exception inCluster = assertThrows(Exception.class, () -> RunningServer.clusterNode("--dir", data));
+        assertTrue(String.valueOf(inCluster.getMessage()).contains("database 9 has"), inCluster.toString());
+    }
+
+    @Test
+    void aReplicaRefusesAnUnrelatedPrimaryAndKeepsWhatItReplaces() throws IOException {
+        Node node = startWithUncountedKeys();
+        Node unrelated = start("unrelated");
+        unrelated.text("SET", "other", "v");
+        node.stop();
+        node.startAsReplicaOf(unrelated);
+        node.awaitInfo("has the data set");
+        assertEquals("a b c", keys(node, 0, OTHER_DB));
+
+        node.follow(unrelated);
+        node.awaitInfo("master_link_status:up");
+        try (Stream<Path> copies = Files.list(node.directory().resolve("replaced"))) {
+            assertEquals(1, copies.count());
+        }
+    }
+
+    @Test
+    void aClusterMovesAndDeletesEveryKey() throws IOException {
+        Cluster cluster = Cluster.create(testbed.startClusterNodes(2), 2);
+        Node source = cluster.node(0);
+        Node target = cluster.node(1);
+        setUncounted(source, 0, "{b}1", "{b}2", "{c}1", "{f}1");
+        assertEquals("{b}1 {b}2 {c}1 {f}1", keys(source, 0));
+        assertEquals("[{b}1]", source.reply("KEYS", "?b?1"));
+        String refusal = source.ask("CLUSTER", "SETSLOT", slot("b"), "NODE", target.id());
+        assertTrue(refusal.contains("I still hold keys"), refusal);
+        assertTrue(source.ask("CLUSTER", "RESET").contains("containing keys"));
+        assertTrue(source.ask("CLUSTER", "FLUSHSLOTS").contains("must be empty"));
+
+        miscount(source, 0, "{c}", 5);
+        source.text("CLUSTER", "FLUSHSLOT", slot("f"));
+        assertEquals("{b}1 {b}2 {c}1", keys(source, 0));
+        cluster.migrate(source, target, slot("b"), slot("c"));
+        assertEquals("{b}1 {b}2 {c}1", keys(target, 0));
+        Keyspace keyspace = source.server().context().keyspace();
+        await(
+                "the source has deleted its keys",
+                () -> keyspace.state().imports().isEmpty()
+                        && keyspace.search(ReadMode.DISK)
+                                .withKeys(keyspace.state().allSpaces())
+                                .isEmpty());
+
+        for (String key : List.of("{b}1", "{b}2", "{c}1")) {
+            miscount(target, 0, key, -1);
+        }
+        target.text("FLUSHALL");
+        assertEquals(0L, target.call("EXISTS", "{b}1", "{b}2"));
+    }
+}
