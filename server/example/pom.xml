@@ -8,7 +8,7 @@
   <artifactId>cairn-example</artifactId>
   <version>2.0.0-SNAPSHOT</version>
   <name>Cairn :: example</name>
-  <description>Tests the embedded server with older versions of JUnit, Lucene, Netty, RocksDB and SLF4J than Cairn's, and without Logback.</description>
+  <description>Tests the embedded server with older versions of JNA, JUnit, Lucene, Netty, RocksDB, SLF4J and zstd-jni than Cairn's, and without Logback.</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -85,6 +85,19 @@
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-streams-test-utils</artifactId>
       <version>4.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <!-- The native library of this version is incompatible with Cairn's JNA. -->
+    <dependency>
+      <groupId>net.java.dev.jna</groupId>
+      <artifactId>jna</artifactId>
+      <version>5.8.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.github.luben</groupId>
+      <artifactId>zstd-jni</artifactId>
+      <version>1.5.7-17</version>
       <scope>test</scope>
     </dependency>
     <!-- Cairn cannot run on this version, and the version cannot load Cairn's services. -->
