@@ -100,7 +100,7 @@ final class ModelledStore implements AutoCloseable {
     void expire(WantedKey key) {
         byte[] head = store.head(hash(key), key.namespace(), key.name(), ReadMode.DISK);
         if (head != null) {
-            long millis = 1 + random.nextInt(1 << 30);
+            long millis = 1L + random.nextInt(1 << 30);
             model.put(key, MetaRow.withExpiry(model.get(key), millis));
             RowBatch batch = store.newBatch();
             batch.putMeta(hash(key), key.namespace(), key.name(), MetaRow.withExpiry(head, millis));

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.rocksdb.LiveFileMetaData;
 
-/** Compares the point reader with a model, on the files of a real store. */
+/** Compares the point reader with a model, on the files of a real store. Its counts show that it has answered. */
 final class PointReaderTest {
     private static final int SHORT = 20;
     private static final int LONG = 1500;
