@@ -218,6 +218,11 @@ final class ClientRules implements Clients, Policy {
     }
 
     @Override
+    public @Nullable String refusesUser(Session session) {
+        return users.isSuspended(session.account().name()) ? Users.SUSPENDED : null;
+    }
+
+    @Override
     public @Nullable Denial denies(Session session, CommandTable.Entry entry, byte[][] args) {
         Denial denial = session.denies(entry, args);
         if (denial != null) {

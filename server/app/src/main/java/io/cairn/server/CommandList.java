@@ -61,8 +61,7 @@ final class CommandList {
             Predicate<Session> mayProtected,
             ShutdownSequence shutdown) {
         GroupService member = parts.group();
-        SettingsOwner sharing =
-                member == null || member.sharing() == null ? parts.detachedSettings() : member.sharing();
+        SettingsOwner sharing = member == null ? parts.detachedSettings() : member.sharing();
         SettingChanges changes = sharing == null ? SettingChanges.LOCAL : sharing;
         List<Command> commands = new ArrayList<>(
                 ReplicatedCommands.stream(parts.broker(), parts.scripts().functions()));

@@ -11,6 +11,7 @@ import io.cairn.server.net.LoopWatch;
 import io.cairn.server.replication.ReplicationService;
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,7 +74,7 @@ final class ReplicationWiring {
                         replication.replication(),
                         clients.sessions,
                         clients.users,
-                        storage.sharedSettings,
+                        Objects.requireNonNull(storage.sharedSettings),
                         new NetworkSettings(configuration).transport(),
                         clients.tls)
                 : null;

@@ -168,6 +168,9 @@ public final class Server implements AutoCloseable {
         if (roles.cluster != null) {
             roles.cluster.start();
         }
+        if (roles.group != null) {
+            roles.group.busStarted();
+        }
         storage.recover(clients.loading);
         if (storage.detachedSettings != null) {
             storage.detachedSettings.start();

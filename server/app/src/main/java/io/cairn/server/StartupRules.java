@@ -6,7 +6,7 @@ import io.cairn.server.acl.Users;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.cluster.group.GroupSettings;
 import io.cairn.server.cluster.service.ClusterSettings;
-import io.cairn.server.cluster.settings.SettingSources;
+import io.cairn.server.cluster.settings.FileDifference;
 import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.BackupDirectives;
@@ -254,8 +254,8 @@ public final class StartupRules {
         }
     }
 
-    /** Applies the stored settings of a group to a configuration as a start does, and returns the source of each value. */
-    public static List<SettingSources.Source> settingSources(Configuration configuration, CommandTable table)
+    /** Applies the stored settings of a group to a configuration as a start does, and returns what differs in the files. */
+    public static List<FileDifference> overriddenSettings(Configuration configuration, CommandTable table)
             throws IOException {
         SharedSettings shared = SharedSettings.open(configuration);
         if (shared == null) {
@@ -264,7 +264,7 @@ public final class StartupRules {
         try (Users users = new Users(configuration, () -> table)) {
             users.begin();
             shared.applyTo(users);
-            return new SettingSources(shared).all();
+            return shared.differences();
         }
     }
 }

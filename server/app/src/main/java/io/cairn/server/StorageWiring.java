@@ -15,6 +15,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.config.EventClasses;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.execution.ReplayExecutor;
 import io.cairn.server.info.MemoryBudgetInfo;
 import io.cairn.server.persistence.DumpFile;
@@ -50,8 +51,9 @@ final class StorageWiring {
     StorageWiring(Configuration configuration, StepObserver steps, Clock clock) throws IOException {
         this.configuration = configuration;
         sharedSettings = SharedSettings.open(configuration); // first, because it changes directives
-        detachedSettings =
-                sharedSettings != null && sharedSettings.isDetached() ? new DetachedSettings(sharedSettings) : null;
+        detachedSettings = sharedSettings != null && !configuration.isYes(GroupDirectives.ENABLED)
+                ? new DetachedSettings(sharedSettings)
+                : null;
         settings = new EngineSettings(configuration);
         executor = new ReplayExecutor(
                 new CommandTable(ReplicatedCommands.replayed(broker, FunctionEngine.TRUSTING, succession))

@@ -18,10 +18,13 @@ public final class GroupDirectives {
             .fixed()
             .doc(
                     "Whether this server is a node of a standalone group, which elects its primary over the cluster bus but has no slots. It changes the default of min-replicas-to-ack to 1.");
-    public static final Directive SHARE_SETTINGS = SECTION.directive(Kind.YES_NO, "group-share-settings", "no")
+    public static final Directive SHARE_SETTINGS = SECTION.directive(Kind.YES_NO, "group-share-settings", "yes")
+            .doc(
+                    "Whether a new group shares its users and the directives that are marked as shareable, so that only commands on the primary change them. The group stores this choice, and every member adopts it. CONFIG SET on the primary changes it. A group of release 1.5 or earlier shares only if this is set explicitly.");
+    public static final Directive RESCUE = SECTION.directive(Kind.TEXT, "group-rescue", "")
             .fixed()
             .doc(
-                    "Whether ACL changes on the primary, and CONFIG SET of the directives that are marked as shareable, reach all members of the group and survive failovers and restarts. Set it on every member.");
+                    "Names of shared users and directives, separated by spaces, that this node takes from its own files after a lock-out. Give it on the command line of one start.");
     public static final Directive DRAIN_TIME = SECTION.directive(Kind.INTEGER, "group-drain-time", "1000")
             .range(0, Integer.MAX_VALUE)
             .shared()

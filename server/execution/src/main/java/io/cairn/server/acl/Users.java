@@ -3,7 +3,6 @@ package io.cairn.server.acl;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
-import io.cairn.server.acl.ConfiguredUsers.DefaultLine;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigText;
@@ -21,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +52,10 @@ public final class Users implements AutoCloseable {
     /** The name of the user that new clients start as. */
     public static final String DEFAULT = "default";
 
+    /** The error for a user that {@link #isSuspended}. */
+    public static final String SUSPENDED =
+            "LOADING This node may have missed changes of users, and is waiting for the primary of its group";
+
     private static final Logger LOG = LoggerFactory.getLogger(Users.class);
 
     private static final String BOTH =
@@ -76,6 +79,7 @@ public final class Users implements AutoCloseable {
     private long bytes; // sum of bytesByName; guarded by this
     private @Nullable KnownCommands commands;
     private volatile @Nullable ConfiguredUsers initial;
+    private volatile Predicate<String> isSuspended = name -> false;
 
     /**
      * Creates a registry with an unrestricted {@code default} user. {@code table} is a supplier because the command
@@ -145,10 +149,7 @@ public final class Users implements AutoCloseable {
         rules.put(
                 DEFAULT,
                 guarded(line == null ? everything(known()) : line, source).toString());
-        return new ConfiguredUsers(
-                Map.copyOf(rules),
-                line == null ? DefaultLine.OMITTED : line.isOpen() ? DefaultLine.NOPASS : DefaultLine.PROTECTED,
-                RequiredPasswords.of(source));
+        return new ConfiguredUsers(Map.copyOf(rules), line != null);
     }
 
     /** Returns every error that {@link #begin} could stop at. Call it instead of {@link #begin}. */
@@ -251,22 +252,42 @@ public final class Users implements AutoCloseable {
         return first;
     }
 
-    /** Returns the user with this name and password, or null if there is none or it is disabled. */
+    /** Sets what tells, without blocking, that the definition of a user may be outdated. */
+    public void suspendWhile(Predicate<String> condition) {
+        isSuspended = condition;
+    }
+
+    /** Whether a user can neither log in nor run commands for the moment. */
+    public boolean isSuspended(String name) {
+        return isSuspended.test(name);
+    }
+
+    /** Returns the user with this name and password, or null if there is none or it is disabled or suspended. */
     public @Nullable Account login(byte[] name, byte[] password) {
         Account account = accounts.get(new String(name, StandardCharsets.UTF_8));
         User user = account == null ? null : account.user();
-        return user != null && user.takes(password) ? account : null;
+        return account != null && user != null && user.takes(password) && !isSuspended(account.name()) ? account : null;
     }
 
     // ---- requirepass
 
     private synchronized void password(String value) {
+        User changed = withPassword(value);
+        configuration.note(Directives.REQUIREPASS, value);
+        become(DEFAULT, changed);
+        configuration.note(Directives.REQUIREPASS_HASHES, "");
+    }
+
+    /** The definition that {@code default} would have with this {@code requirepass}. */
+    public String withRequirepass(String value) {
+        return withPassword(value).toString();
+    }
+
+    private User withPassword(String value) {
         UserDraft draft = UserDraft.of(Objects.requireNonNull(first.user()), opensChannels());
         draft.apply("resetpass");
         draft.apply(value.isEmpty() ? "nopass" : rule(value));
-        configuration.note(Directives.REQUIREPASS, value);
-        become(DEFAULT, draft.user());
-        configuration.note(Directives.REQUIREPASS_HASHES, "");
+        return draft.user();
     }
 
     private static String rule(String password) {
@@ -308,14 +329,7 @@ public final class Users implements AutoCloseable {
      */
     public synchronized void change(byte[] given, List<byte[]> rules) {
         String name = UserDraft.name(given);
-        Account account = accounts.get(name);
-        User user = account == null ? null : account.user();
-        UserDraft draft = user == null ? UserDraft.of(known(), opensChannels()) : UserDraft.of(user, opensChannels());
-        List<String> words = rules.stream()
-                .map(rule -> new String(rule, StandardCharsets.ISO_8859_1))
-                .toList();
-        draft.apply(words, "Error in ACL SETUSER modifier", UserDraft::text);
-        User changed = draft.user();
+        User changed = changed(name, rules);
         long growth = bytes(name, changed) - bytesByName.getOrDefault(name, 0L);
         if (growth >= RULE_BYTES
                 && bytes + growth > MAX_BYTES) { // a change that adds no rule, such as "off", is not refused
@@ -326,6 +340,22 @@ public final class Users implements AutoCloseable {
         }
         become(name, changed);
         updateRequiredPasswords();
+    }
+
+    /** The definition that {@link #change} would give a user. */
+    public String withRules(byte[] given, List<byte[]> rules) {
+        return changed(UserDraft.name(given), rules).toString();
+    }
+
+    private User changed(String name, List<byte[]> rules) {
+        Account account = accounts.get(name);
+        User user = account == null ? null : account.user();
+        UserDraft draft = user == null ? UserDraft.of(known(), opensChannels()) : UserDraft.of(user, opensChannels());
+        List<String> words = rules.stream()
+                .map(rule -> new String(rule, StandardCharsets.ISO_8859_1))
+                .toList();
+        draft.apply(words, "Error in ACL SETUSER modifier", UserDraft::text);
+        return draft.user();
     }
 
     /**
@@ -413,18 +443,6 @@ public final class Users implements AutoCloseable {
      */
     public void save() {
         write(accounts.values());
-    }
-
-    /**
-     * Writes other users than the current ones to the ACL file.
-     *
-     * @param rules the result of {@link User#toString} by name
-     * @throws AclException if a rule is invalid or the write fails
-     */
-    public void save(Map<String, String> rules) {
-        List<Account> saved = new ArrayList<>();
-        new TreeMap<>(rules).forEach((name, text) -> saved.add(new Account(name, parse(text))));
-        write(saved);
     }
 
     private void write(Collection<Account> saved) {

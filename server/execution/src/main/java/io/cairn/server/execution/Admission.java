@@ -157,6 +157,10 @@ public final class Admission {
         if (!session.isAuthenticated() && !entry.is(Flag.NO_AUTH)) {
             return NO_AUTH;
         }
+        String suspension = policy.refusesUser(session);
+        if (suspension != null && !entry.is(Flag.NO_AUTH)) {
+            return Reply.error(suspension);
+        }
         Denial denial = policy.denies(session, entry, args);
         if (denial != null) {
             return Reply.error("NOPERM " + denial.message(session.account().name()));

@@ -44,6 +44,11 @@ public interface Policy {
         return null;
     }
 
+    /** Returns the error if the client's user may run no command for the moment, otherwise null. */
+    default @Nullable String refusesUser(Session session) {
+        return null;
+    }
+
     /** Whether data is still being loaded: only commands with the flag {@code LOADING} may run. */
     default boolean isLoading() {
         return false;

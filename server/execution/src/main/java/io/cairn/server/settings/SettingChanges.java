@@ -2,6 +2,8 @@ package io.cairn.server.settings;
 
 import io.cairn.server.session.Session;
 import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the work of the commands that change, load or save settings. Work that throws has changed nothing. An
@@ -18,12 +20,22 @@ public interface SettingChanges {
         return false;
     }
 
+    /**
+     * Throws a {@link io.cairn.server.command.CommandException} if this node must not change a user. It does not block.
+     *
+     * @param rules supplies the resulting definition, or null for a deletion
+     */
+    default void checkUser(String name, Supplier<@Nullable String> rules) {}
+
+    /** The same for a new value of {@code requirepass}. */
+    default void checkPassword(String password) {}
+
     /** Runs CONFIG SET, ACL SETUSER or ACL DELUSER. */
     default void change(Session client, List<Setting> settings, Runnable work) {
         work.run();
     }
 
-    /** Runs ACL LOAD. {@code work} replaces all users with those of the file; an implementation may merge them instead. */
+    /** Runs ACL LOAD. {@code work} replaces all users with those of the file; an implementation may do that by itself. */
     default void loadUsers(Session client, Runnable work) {
         work.run();
     }

@@ -154,7 +154,9 @@ final class LinearizabilityIT {
     private void createStandaloneGroup() throws IOException {
         addMembers();
         for (Node node : members) {
-            node.with(Presets.group(TIMEOUT_MILLIS)).withGroupPorts();
+            // The nodes need different timeouts; see setGroupTimeout.
+            node.with(Presets.group(TIMEOUT_MILLIS, "--group-share-settings", "no"))
+                    .withGroupPorts();
         }
         links = testbed.closeLater(new Links(members));
         StandaloneGroup.create(members.start());

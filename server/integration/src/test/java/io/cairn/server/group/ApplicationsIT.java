@@ -117,7 +117,7 @@ class ApplicationsIT {
     /** Spring Session sets {@code notify-keyspace-events} once, when it starts. */
     @Test
     void springSessionReceivesExpiryEventsAfterAFailover() throws Exception {
-        NodeGroup nodes = testbed.add(3, Program.CAIRN, Presets.group(3_000, "--group-share-settings", "yes"));
+        NodeGroup nodes = testbed.add(3, Program.CAIRN, Presets.group(3_000));
         Node relay = nodes.get(2).withGroupPorts();
         StandaloneGroup group = StandaloneGroup.create(nodes.start());
         Node primary = primaryOtherThan(relay, group);

@@ -21,8 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Starts nodes that take themselves for members of a group: a removed one, and copies. */
 class FormerMembersIT {
-    private static final String[] MEMBER =
-            Presets.group(Presets.NEVER_MILLIS, Presets.patient(1, "--group-share-settings", "yes"));
+    private static final String[] MEMBER = Presets.group(Presets.NEVER_MILLIS, Presets.patient(1));
 
     @RegisterExtension
     final Testbed testbed = new Testbed();

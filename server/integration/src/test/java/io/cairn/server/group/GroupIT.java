@@ -73,9 +73,9 @@ class GroupIT {
         new StandaloneGroup(nodes).failOver(replica);
         Await.await("the new primary passes the probe", () -> httpStatus(metricsPort, "/primary") == 200);
 
-        replica.text("ACL", "SETUSER", "app", "on", ">secret");
+        replica.text("ACL", "SETUSER", "default", "-lolwut"); // the replication user, which is not shared
         primary.awaitAll(List.of("code=users_differ", replica.address()), "INFO", "health");
-        nodes.forEach(node -> node.ask("ACL", "SETUSER", "app", "on", ">secret"));
+        nodes.forEach(node -> node.ask("ACL", "SETUSER", "default", "-lolwut"));
         new StandaloneGroup(nodes).awaitHealthy();
     }
 

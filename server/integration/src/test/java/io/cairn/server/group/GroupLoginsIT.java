@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -44,13 +45,13 @@ class GroupLoginsIT {
         replica.text("CONFIG", "SET", "masterauth", initial("default"));
         Await.await("the warning ends", () -> !replica.text("INFO", "health").contains("replica_unfollowable"));
 
-        primary.text("CONFIG", "SET", "requirepass", "fresh");
+        assertContains("cairn group password", primary.reply("CONFIG", "SET", "requirepass", "fresh"));
+        primary.text("ACL", "SETUSER", "default", "resetpass", ">fresh");
         replica.awaitAll(refusal, "INFO", "health");
         nodes.get(2).stop();
         String status = CommandRun.of("status", "-p", primary.port(), "-a", "fresh")
                 .exited(3)
                 .out();
-        assertContains("default is also the replication user", status);
         assertContains(replica + " (login_refused)", status);
         assertContains("replica  refused", status);
         assertContains(nodes.get(2) + " (unreachable)", status);
@@ -71,7 +72,7 @@ class GroupLoginsIT {
         Matcher user = Pattern.compile("--user cairn-replica on [^>]+>").matcher(template);
         assertTrue(user.find());
         String arguments = user.group() + "secret --masteruser cairn-replica --masterauth secret"
-                + " --group-enabled yes --group-share-settings yes --shutdown-timeout 0";
+                + " --group-enabled yes --shutdown-timeout 0";
         NodeGroup nodes =
                 testbed.add(3, Program.IN_PROCESS, arguments.split(" ")).start();
         Node lost = nodes.get(2);
@@ -95,29 +96,37 @@ class GroupLoginsIT {
         }
     }
 
-    /** The arguments are those of the Helm chart in the steps of "Rotate the password". */
+    /** The arguments are those of the Helm chart in the steps of "Rotate the password", and of their rollback. */
     @Test
-    void rotatesAPasswordFromTheArgumentsAfterAChangeAtRuntime() throws IOException {
+    void rotatesAPasswordFromTheArgumentsAndRollsItBack() throws IOException {
         ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
         String old = initial("default");
         String both = "--requirepass %1$s --user default on >%1$s >%2$s allkeys allchannels allcommands";
-        group.awaitPrimary().text("CONFIG", "SET", "requirepass", "fresh");
-
+        Node first = group.nodes().get(0);
+        first.text("ACL", "SETUSER", "runtime", "on", ">kept");
+        first.text("CONFIG", "SET", "notify-keyspace-events", "Ex");
         restartAll(group, both.formatted(old, "new"));
-        group.awaitPrimary().text("ACL", "SETUSER", "default", ">new");
-        restartAll(group, both.formatted("new", old));
-        group.assertLogin(true, "default", "fresh");
-        group.assertLogin(true, "default", "new");
-        group.assertLogin(false, "default", old);
-        group.awaitPrimary().text("CONFIG", "SET", "requirepass", "new");
-        restartAll(group, "--requirepass new");
-
-        group.assertLogin(true, "default", "new");
-        group.assertLogin(false, "default", "fresh");
-        group.assertLogin(false, "default", old);
-        for (Node node : group.nodes()) {
-            assertFalse(node.text("INFO", "cluster").contains("group_settings_conflict"));
+        group.assertLogin(false, "default", "new");
+        List<String> steps = List.of(both.formatted(old, "new"), both.formatted("new", old), "--requirepass new");
+        for (String arguments :
+                List.of(steps.get(0), steps.get(1), steps.get(2), steps.get(1), steps.get(0), "--requirepass " + old)) {
+            String[] words = arguments.split(" ");
+            Stream<Object> command =
+                    Stream.of("group", "apply", "-p", first.port(), "-a", words[1], group.configFile(first), "--");
+            CommandRun.of(Stream.concat(command, Stream.of(words)).toArray()).exited(0);
+            group.nodes().awaitInSync(2);
+            group.assertLogin(arguments.contains("new"), "default", "new");
+            group.assertLogin(arguments.contains(old), "default", old);
         }
+        group.assertLogin(true, "runtime", "kept");
+        group.assertLogin(true, "app", initial("app"));
+        ConfiguredGroup.edit(group.configFile(first), "^user app .*", "timeout 300");
+        tool("group", "apply", "-p", first.port(), "--delete-user", "app", group.configFile(first))
+                .exited(0);
+        assertEquals(
+                "[timeout, 300, notify-keyspace-events, xE]",
+                group.awaitPrimary().text("CONFIG", "GET", "timeout", "notify-keyspace-events"));
+        assertEquals("[admin, default, replica, runtime]", group.awaitPrimary().text("ACL", "USERS"));
     }
 
     private static void restartAll(ConfiguredGroup group, String arguments) throws IOException {
@@ -163,7 +172,7 @@ class GroupLoginsIT {
 
         lost.kill();
         LocalFiles.deleteRecursively(lost.directory());
-        lost.start("--group-enabled", "no", "--group-share-settings", "no").text("SET", "own", "data");
+        lost.start("--group-enabled", "no").text("SET", "own", "data");
         lost.stop();
         lost.start();
         assertContains("holds data", CommandRun.of(create).exited(1).messages());

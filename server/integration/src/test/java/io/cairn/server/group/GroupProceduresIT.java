@@ -5,6 +5,7 @@ import static io.cairn.server.group.GroupStepsIT.GROUP;
 import static io.cairn.testing.nodes.ConfiguredGroup.initial;
 import static io.cairn.testing.nodes.ConfiguredGroup.tool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.ConfiguredGroup;
@@ -157,7 +158,7 @@ class GroupProceduresIT {
     @Test
     @Tag("full")
     void newPasswordByRestarts() throws Exception {
-        section("By restarts");
+        PrintedProcedure page = section("By restarts");
         ConfiguredGroup group = new ConfiguredGroup(testbed, Program.CAIRN, new LoginSetup(true, false, true));
         String old = ">" + initial("replica");
         for (List<String> edit :
@@ -168,6 +169,16 @@ class GroupProceduresIT {
             }
         }
         group.assertLogin(false, "replica", initial("replica"));
+
+        Node node = group.nodes().get(0);
+        page.with("FILE", group.configFile(node));
+        for (List<String> edit : List.of(List.of(">old-app", ">old-app >new"), List.of(">old-app", ""))) {
+            ConfiguredGroup.edit(group.configFile(node), edit.get(0), edit.get(1));
+            tool(page.command("cairn group apply", "-p", node.port())).exited(0);
+            group.nodes().awaitInSync(2);
+            group.assertLogin(true, "app", "new");
+        }
+        group.assertLogin(false, "app", initial("app"));
     }
 
     @Test
@@ -239,7 +250,13 @@ class GroupProceduresIT {
         Node node = group.nodes().get(1);
         node.stop();
         Files.writeString(group.userFile(node), "user rescue on >PASSWORD ~* +@all\n", StandardOpenOption.APPEND);
-        node.start().logInAs("rescue", "PASSWORD");
+        assertContains("WRONGPASS", node.start().reply("AUTH", "rescue", "PASSWORD"));
+        node.stop();
+        assertContains(
+                "`--group-rescue rescue`",
+                String.valueOf(PrintedProcedure.sections().get("A lock-out")));
+        node.start("--group-rescue", "rescue").logInAs("rescue", "PASSWORD");
+        node.awaitReply("code=settings_rescued", "INFO", "health");
         node.awaitInfo("master_link_status:up", "link_catching_up:0");
         group.awaitPrimary();
         node.awaitReply("OK", page.command("GROUP FAILOVER"));
@@ -249,6 +266,7 @@ class GroupProceduresIT {
         for (String command : List.of("ACL DELUSER", "ACL SAVE", "CONFIG REWRITE")) {
             node.text(page.command(command));
         }
+        assertFalse(node.text("INFO", "health").contains("settings_rescued"));
         group.restart(node);
         group.assertLogin(true, "default", initial("default"));
         group.assertLogin(false, "rescue", "PASSWORD");

@@ -131,7 +131,7 @@ class OfferedNodesIT {
     @Test
     @Tag("full")
     void aMemberOfThePreviousReleaseIsOfferedAndRelays() throws Exception {
-        Node former = add(PreviousRelease.program(), Presets.NEVER_MILLIS);
+        Node former = add(PreviousRelease.program(), Presets.NEVER_MILLIS).with("--group-share-settings", "yes");
         Node first = offersOnlyAfterTheResync(former);
         assertEquals("value", ask(former.primaryPort(), "GET", "key"));
         new StandaloneGroup(testbed.nodes()).failOver(former);

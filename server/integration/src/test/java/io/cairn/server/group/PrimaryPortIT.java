@@ -96,7 +96,7 @@ class PrimaryPortIT {
         admin.call("CONFIG", "SET", "maxclients", "3");
         assertContains("max number of clients", connect(relay.primaryPort()).reply());
         admin.call("CONFIG", "SET", "maxclients", "100", "masterauth", "secret");
-        primary.text("CONFIG", "SET", "requirepass", "secret");
+        primary.text("ACL", "SETUSER", "default", ">secret");
         RawClient stranger = connect(relay.primaryPort());
         stranger.send(RawClient.request("GET", "counter") + RawClient.request("AUTH", "secret"));
         assertContains("NOAUTH", stranger.reply());
@@ -163,7 +163,7 @@ class PrimaryPortIT {
         Node primary = create();
         Node relay = nodes.get(1);
         nodes.configure("masterauth", "secret");
-        primary.text("CONFIG", "SET", "requirepass", "secret");
+        primary.text("ACL", "SETUSER", "default", ">secret");
         relay.text("CONFIG", "SET", "maxclients", 64);
         RawClient member = connect(relay.primaryPort());
         assertEquals("+OK\r\n", member.call("AUTH", "secret"));
@@ -207,12 +207,11 @@ class PrimaryPortIT {
         assertEquals(":2\r\n", recorder.call("LPUSH", "jobs", "second", "third"));
         consumer.send(RawClient.request("BRPOP", "jobs", "0"));
         assertEquals(":3\r\n", recorder.call("LPUSH", "jobs", "fourth"));
-        primary.text("CONFIG", "SET", "group-drain-time", 0);
+        primary.ask("CONFIG", "SET", "group-drain-time", 0); // The handover may close the connection first.
         assertEquals("", consumer.readAll());
         assertEquals("", blocked.readAll());
         assertEquals(":3\r\n", connect(port).call("LLEN", "jobs"));
 
-        primary.text("CONFIG", "SET", "group-drain-time", Presets.NEVER_MILLIS); // Otherwise health warns.
         group.failOver(primary);
         assertContains("second", connect(port).call("BRPOP", "jobs", "0"));
     }
@@ -252,10 +251,10 @@ class PrimaryPortIT {
         Node primary = create();
         Node successor = nodes.get(1);
         RawClient client = connect(primary.primaryPort());
+        nodes.configure("cluster-manual-failover-timeout", Presets.NEVER_MILLIS);
         links.disturb(flow -> !flow.isBus() && flow.isInbound() && flow.target() == primary, Relay.Effect.BLOCK);
         client.send(RawClient.request("INCR", "counter"));
         successor.awaitReply("db0:keys=1", "INFO", "keyspace");
-        nodes.configure("cluster-manual-failover-timeout", Presets.NEVER_MILLIS);
         successor.text("GROUP", "FAILOVER");
         Thread.sleep(1_500); // The successor has the write, so only the missing acknowledgements delay it.
         assertFalse(successor.isPrimary());

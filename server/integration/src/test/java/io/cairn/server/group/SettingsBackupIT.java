@@ -41,7 +41,6 @@ class SettingsBackupIT {
 
     private Node member(String... archiving) throws IOException {
         Node node = testbed.add(Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, Presets.patient(0, archiving)))
-                .with("--group-share-settings", "yes")
                 .withFile(file)
                 .start();
         node.text("GROUP", "CREATE");
@@ -85,19 +84,19 @@ class SettingsBackupIT {
                         "config", "check", file, "--", "--bind", "127.0.0.1", "--dir", restored.directory())
                 .exited(0)
                 .out();
-        assertTrue(check.contains(file + ":1: note: user former comes from group-settings"), check);
+        assertTrue(check.contains(file + ":1: warning: user former comes from group-settings"), check);
         assertEquals("kept", restored.start().text("GET", "key"));
         assertEquals("[app, default]", restored.text("ACL", "USERS"));
-        restored.awaitAll(
-                List.of("[directive, slowlog-max-len, shared, unknown]", "[user, default, file, unshared]"),
-                "GROUP",
-                "SOURCES");
-
+        assertEquals(
+                "[[directive, slowlog-max-len, different, CONFIG REWRITE], [user, app, only_in_group, CONFIG REWRITE],"
+                        + " [user, former, only_in_files, CONFIG REWRITE]]",
+                restored.text("GROUP", "SOURCES"));
         restored.text("ACL", "DELUSER", "app");
         restored.stop();
         Files.writeString(file, "user former on >one +get\n");
         assertEquals("[default]", restored.start().text("ACL", "USERS"));
-        restored.awaitAll(List.of("code=settings_conflict", "former"), "INFO", "health");
+        String status = CommandRun.of("status", "-p", restored.port()).out();
+        assertTrue(status.contains("define the user former, which the former group does not have"), status);
         restored.text("CONFIG", "REWRITE");
         assertFalse(hasSettings(restored));
         assertTrue(Files.readString(file).contains("slowlog-max-len 7"));

@@ -1,12 +1,17 @@
 package io.cairn.server.group;
 
+import static io.cairn.server.group.GroupIT.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.Variant;
+import io.cairn.testing.nodes.ConfiguredGroup;
+import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
@@ -30,10 +35,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Changes directives and users on the primary of a group, and looks for them on the other members. */
 class SharedSettingsIT {
     private static final String[] SHARING = {"--group-share-settings", "yes"};
+    private static final String[] NOT_SHARING = {"--group-share-settings", "no"};
 
     @RegisterExtension
     final Testbed testbed = new Testbed();
@@ -53,7 +61,7 @@ class SharedSettingsIT {
     }
 
     private Node createInProcess() throws IOException {
-        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, SHARING);
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
         return create();
     }
 
@@ -113,7 +121,120 @@ class SharedSettingsIT {
         }
         assertEquals(List.of("group-settings"), filesWith(primary, "application"));
         assertEquals(List.of(), filesWith(primary, "plaintext"));
-        assertChanged(primary.start());
+        primary.start().awaitReply("OK", "AUTH", "application", "plaintext"); // although it reaches no member
+        assertChanged(primary);
+    }
+
+    /** A replication user that may not run PSYNC keeps it from following its primary, but not from the bus. */
+    @Test
+    void aMemberThatWasAwayAdmitsNoRevokedLogin() throws Exception {
+        Node primary = createInProcess();
+        Node absent = nodes.without(primary).get(0);
+        absent.stop();
+        primary.text("ACL", "SETUSER", "retired", "resetpass", ">new");
+        primary.text("ACL", "SETUSER", "default", "-psync");
+        absent.start();
+        Await.await("the primary is known for longer than a start waits for it", () -> {
+            assertContains("LOADING", absent.reply("AUTH", "retired", "old"));
+            return Long.parseLong(Await.field(absent.text("INFO", "server"), "uptime_in_seconds")) > 3;
+        });
+        primary.text("ACL", "SETUSER", "default", "+@all");
+        Await.await("the new password arrives", () -> {
+            assertNotEquals("OK", absent.reply("AUTH", "retired", "old"));
+            return absent.reply("AUTH", "retired", "new").equals("OK");
+        });
+    }
+
+    @Test
+    @Tag("full")
+    void aLoginThatWasRevokedWhileItsMemberWasAloneIsClosed() throws Exception {
+        Node primary = createInProcess();
+        Node absent = nodes.without(primary).get(0);
+        absent.stop();
+        primary.text("ACL", "SETUSER", "retired", "resetpass", ">new");
+        for (Node node : nodes.without(absent)) {
+            node.stop();
+        }
+        absent.start().awaitReply("OK", "AUTH", "retired", "old");
+        try (RespClient client = absent.connect()) {
+            client.succeed("AUTH", "retired", "old");
+            nodes.start();
+            absent.awaitReply("OK", "AUTH", "retired", "new");
+            assertThrows(IOException.class, () -> client.call("PING"));
+        }
+    }
+
+    @Test
+    void statusReportsAUserThatWasRemovedFromTheFiles() throws Exception {
+        ConfiguredGroup configured = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, true, true));
+        Node primary = configured.awaitPrimary();
+        assertFalse(ConfiguredGroup.tool("status", "-p", primary.port()).out().contains("warning: the files"));
+        for (Node node : configured.nodes()) {
+            ConfiguredGroup.edit(configured.userFile(node), "^user app .*", "");
+        }
+        configured.restart(configured.nodes().get(1));
+        configured.assertLogin(true, "app", ConfiguredGroup.initial("app"));
+        assertContains(
+                " omit the user app, which still exists; to keep the value in effect, run ACL SAVE on those nodes;"
+                        + " to apply the files, run GROUP RESET-SETTINGS USER app on the primary",
+                ConfiguredGroup.tool("status", "-p", primary.port()).out());
+        assertEquals("1", primary.text("GROUP", "RESET-SETTINGS", "USER", "app"));
+        configured.nodes().awaitInSync(2);
+        configured.assertLogin(false, "app", ConfiguredGroup.initial("app"));
+        assertFalse(ConfiguredGroup.tool("status", "-p", primary.port()).out().contains("warning: the files"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void anEmptiedMemberAdoptsTheChoiceOfItsGroup(boolean shares) throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, shares ? new String[0] : NOT_SHARING);
+        Node primary = create();
+        Node emptied = nodes.without(primary).get(0);
+        emptied.kill();
+        LocalFiles.deleteRecursively(emptied.directory());
+        emptied.with(shares ? NOT_SHARING : SHARING).start();
+        StandaloneGroup.create(nodes).awaitHealthy();
+        String choice = shares ? "yes" : "no";
+        Await.await(
+                "the choice is stored", () -> Files.exists(emptied.directory().resolve("group-settings")));
+        emptied.stop();
+        emptied.start();
+        group.failOver(emptied);
+        assertEquals("[group-share-settings, " + choice + "]", emptied.text("CONFIG", "GET", "group-share-settings"));
+        assertContains("[directive, group-share-settings, different", emptied.text("GROUP", "SOURCES"));
+        emptied.text("ACL", "DELUSER", "retired");
+        nodes.awaitInSync(2);
+        assertEquals(!shares, primary.text("ACL", "USERS").contains("retired"));
+    }
+
+    @Test
+    @Tag("full")
+    void aCommandOnThePrimaryTurnsSharingOffAndOn() throws Exception {
+        Node primary = createInProcess();
+        Node absent = nodes.without(primary).get(0);
+        change(primary);
+        nodes.awaitInSync(2);
+        assertContains("Only the primary", absent.reply("CONFIG", "SET", "group-share-settings", "no"));
+        absent.stop();
+        primary.text("CONFIG", "SET", "group-share-settings", "no");
+        primary.text("ACL", "SETUSER", "own");
+        absent.start().awaitReply("group_settings_source:former_group", "INFO", "cluster");
+        awaitChanged(absent);
+        absent.text("ACL", "SETUSER", "other");
+        primary.text("CONFIG", "SET", "group-share-settings", "yes");
+        absent.awaitReply("[application, default, own]", "ACL", "USERS");
+        group.awaitHealthy();
+    }
+
+    @Test
+    @Tag("full")
+    void aDirectiveThatIsSetOnAReplicaEndsWithItsPromotion() throws Exception {
+        Node primary = createInProcess();
+        Node replica = nodes.without(primary).get(0);
+        replica.text("CONFIG", "SET", "slowlog-max-len", 7);
+        assertEquals("[slowlog-max-len, 7]", replica.text("CONFIG", "GET", "slowlog-max-len"));
+        handOver(replica);
+        replica.awaitReply("[slowlog-max-len, 128]", "CONFIG", "GET", "slowlog-max-len");
     }
 
     private static List<String> filesWith(Node node, String text) throws IOException {
@@ -155,7 +276,7 @@ class SharedSettingsIT {
     @Test
     @Variant
     void acknowledgedChangesSurviveKills() throws Exception {
-        add(Program.CAIRN, 3_000, SHARING);
+        add(Program.CAIRN, 3_000);
         Node primary = create();
         Node absent = nodes.without(primary).get(0);
         absent.kill();
@@ -220,7 +341,7 @@ class SharedSettingsIT {
     void localSettingsAndOutsidersAreLeftAlone() throws Exception {
         Node primary = createInProcess();
         Node replica = nodes.without(primary).get(0);
-        Node outsider = testbed.add(Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, SHARING))
+        Node outsider = testbed.add(Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS))
                 .startAsReplicaOf(primary);
         primary.text("ACL", "SETUSER", "default", "-keys");
         primary.text("CONFIG", "SET", "masterauth", "secret", "replica-announce-ip", "127.0.0.1", "hz", 20);
@@ -248,7 +369,7 @@ class SharedSettingsIT {
     @Test
     @Tag("full")
     void transactionsSelfDeletionAndRejectedValues() throws Exception {
-        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, SHARING);
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
         Node replica = nodes.get(1).with("--engine", "memory");
         Node primary = create();
         nodes.get(2).stop();
@@ -272,12 +393,12 @@ class SharedSettingsIT {
 
     @Test
     @Tag("full")
-    void aCorruptFileIsSentAgainAndAnEditSpreadsWhenItsNodeLeads() throws Exception {
+    void aCorruptFileIsSentAgainAndAnEditStaysIgnoredWhenItsNodeLeads() throws Exception {
         Node primary = createInProcess();
         Node replica = nodes.without(primary).get(0);
         change(primary);
         replica.stop();
-        Path file = Files.writeString(replica.directory().resolve("group-settings"), "cairn-settings 1\n");
+        Path file = Files.writeString(replica.directory().resolve("group-settings"), "cairn-settings 2\n");
         assertTrue(assertThrows(IOException.class, replica::start).getMessage().contains("is corrupt"));
         Files.delete(file);
         awaitChanged(replica.start());
@@ -288,13 +409,15 @@ class SharedSettingsIT {
         group.awaitHealthy();
         assertChanged(primary);
         handOver(replica);
-        primary.awaitReply("[appendfsync, no]", "CONFIG", "GET", "appendfsync");
+        for (Node node : nodes) {
+            assertChanged(node);
+        }
     }
 
     @Test
     @Tag("full")
     void withoutSharingHealthWarnsUntilAllNodesHaveTheChange() throws Exception {
-        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS, NOT_SHARING);
         Node primary = create();
         primary.text("CONFIG", "SET", "appendfsync", "always");
         for (Node node : nodes) {
@@ -304,13 +427,12 @@ class SharedSettingsIT {
         group.awaitHealthy();
     }
 
-    /** With {@code -Dcairn.former=JAR}, that member runs the previous release. */
+    /** That member runs the previous release, so this needs {@code -Dcairn.former=JAR}. */
     @Test
     @Tag("full")
     void healthNamesAMemberThatDoesNotShareUntilItIsUpgraded() throws Exception {
         add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
-        Node old = nodes.get(2).program(PreviousRelease.isGiven() ? PreviousRelease.program() : Program.CAIRN);
-        nodes.without(old).forEach(node -> node.with(SHARING));
+        Node old = nodes.get(2).program(PreviousRelease.program());
         Node primary = create();
         change(primary);
         awaitProblem(primary, "settings_not_shared", old.address());
@@ -324,18 +446,40 @@ class SharedSettingsIT {
         handOver(primary);
         long fullResyncs = NodeGroup.of(old).fullResyncs();
         old.stop();
-        awaitChanged(old.program(Program.CAIRN).with(SHARING).start());
+        awaitChanged(old.program(Program.CAIRN).start());
         group.awaitHealthy();
         assertEquals(fullResyncs, NodeGroup.of(old).fullResyncs());
+    }
+
+    /** Leaves the directories as a release that has never stored settings does. */
+    private void stopAndForgetTheChoice() throws IOException {
+        for (Node node : nodes) {
+            node.stop();
+            Files.delete(node.directory().resolve("group-settings"));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void anOlderGroupKeepsNotSharing() throws Exception {
+        createInProcess();
+        stopAndForgetTheChoice();
+        nodes.start();
+        Node primary = group.awaitHealthy();
+        change(primary);
+        nodes.awaitInSync(2);
+        for (Node node : nodes) {
+            assertEquals("[group-share-settings, no]", node.text("CONFIG", "GET", "group-share-settings"));
+            assertEquals(node != primary, node.text("ACL", "USERS").contains("retired"));
+        }
     }
 
     @Test
     @Tag("full")
     void aNewMemberDoesNotImposeItsUsersOnAnOlderGroup() throws Exception {
-        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
-        create();
+        createInProcess();
+        stopAndForgetTheChoice();
         for (Node node : nodes) {
-            node.stop();
             node.with(SHARING).with("--user", "only" + node.port(), "on", ">secret");
         }
         nodes.start();

@@ -88,6 +88,9 @@ class RollingUpgradeIT {
         StandaloneGroup.create(nodes).awaitHealthy();
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
         replaceUnderWrites(nodes, CAIRN);
+        for (Node node : nodes) {
+            assertEquals("[group-share-settings, no]", node.text("CONFIG", "GET", "group-share-settings"));
+        }
     }
 
     @Test

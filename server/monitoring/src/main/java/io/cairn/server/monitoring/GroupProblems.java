@@ -125,7 +125,7 @@ final class GroupProblems {
                     "users_differ",
                     "The ACL users of this node differ from those of " + snapshot.text("group_users_differ")
                             + ", so a failover can change who may log in.",
-                    "Compare ACL LIST, and define the same users on all nodes. With group-share-settings, repeat the change on the primary; the replication user is never shared.");
+                    "Compare ACL LIST, and define the same users on all nodes. With shared settings, repeat the change on the primary; the replication user is never shared.");
         }
         settings(snapshot, found);
     }
@@ -182,7 +182,7 @@ final class GroupProblems {
                     "settings_differ",
                     "After a CONFIG SET, the directives of this node differ from those of "
                             + snapshot.text("group_settings_differ") + ", so a failover can change them.",
-                    "Compare CONFIG GET *, and set the same values on all nodes. With group-share-settings, a shareable directive needs to be set only on the primary.");
+                    "Compare CONFIG GET *, and set the same values on all nodes. With shared settings, set a shareable directive on the primary.");
         }
         if (snapshot.has("group_settings_local")) {
             String reason = snapshot.text("group_settings_local");
@@ -192,8 +192,7 @@ final class GroupProblems {
                     switch (reason) {
                         case "cannot_store" ->
                             "Make the data directory writable; the server log has the error. The node retries by itself.";
-                        case "too_large" ->
-                            "Delete users until the shared settings fit into 2 MB, and run ACL SAVE if there is an aclfile.";
+                        case "too_large" -> "Delete users until the shared settings fit into 2 MB.";
                         default ->
                             "Bring the other members back, which then receive the change. Repeat it if another node becomes the primary first.";
                     });
@@ -202,14 +201,14 @@ final class GroupProblems {
                     "settings_not_shared",
                     "Changes of directives and users do not reach " + snapshot.text("group_not_sharing")
                             + ", so a failover can undo them.",
-                    "Upgrade those nodes if necessary, and restart them with group-share-settings yes.");
+                    "Upgrade those nodes. If one of them is the primary, hand over to a node that shares.");
         }
-        if (snapshot.has("group_settings_conflict")) {
+        if (snapshot.has("group_settings_rescued")) {
             found.warning(
-                    "settings_conflict",
-                    "An edit of " + snapshot.text("group_settings_conflict")
-                            + " in this node's files is not in effect, because it would undo a shared change.",
-                    "If you need the edit, make it with ACL SETUSER, ACL DELUSER or CONFIG SET on the primary. Then run ACL SAVE or CONFIG REWRITE on this node, or correct its files and run GROUP SOURCES.");
+                    "settings_rescued",
+                    "Because of group-rescue, this node takes " + snapshot.text("group_settings_rescued")
+                            + " from its own files instead of the group.",
+                    "Make it the primary, and set or delete each of them there. Or restart it without that option.");
         }
         if (snapshot.has("group_settings_rejected")) {
             found.warning(

@@ -46,7 +46,11 @@ public abstract class Endpoint {
     private RespClient loggedIn(RespClient client) throws IOException {
         try {
             if (!login.isEmpty()) {
-                client.succeed(login.toArray());
+                String reply = format(client.call(login.toArray()));
+                if (reply.contains("LOADING")) { // like a server that does not listen yet
+                    throw new IOException(reply);
+                }
+                assertEquals("OK", reply, "the login");
             }
             return client;
         } catch (IOException e) {

@@ -253,7 +253,11 @@ public final class Node extends Endpoint implements AutoCloseable {
         Await.await("the start of " + this, () -> {
             assertFalse(process.hasExited(), this + " exited during its start");
             try {
-                return server != null || !reply("PING").contains("LOADING");
+                if (server != null) { // a member of a group suspends its shared users until it is sure of them
+                    return !Files.exists(directory().resolve("group-settings"))
+                            || !ask("PING").contains("LOADING");
+                }
+                return !reply("PING").contains("LOADING");
             } catch (IOException e) {
                 return false; // It does not listen yet.
             }

@@ -20,6 +20,7 @@ public final class GroupCommand {
     /** Returns the command with its subcommands. */
     public static CommandLine commands(Console console) {
         return new CommandLine(new GroupCommand())
+                .addSubcommand(new GroupApplyCommand(console))
                 .addSubcommand(new GroupCreateCommand(console))
                 .addSubcommand(new GroupHandoverCommand(console))
                 .addSubcommand(new GroupPasswordCommand(console))

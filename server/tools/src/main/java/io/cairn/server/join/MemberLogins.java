@@ -41,7 +41,7 @@ final class MemberLogins implements Closeable {
             hasIncludedPasswords = source.equals("includes");
             if (source.equals("arguments")) {
                 throw new ToolException(
-                        address + " takes this password from its arguments, so a restart would undo the change",
+                        address + " takes this password from its arguments, where a change cannot be saved",
                         "with the Helm chart, follow \"Rotate the password\" in docs/operate/kubernetes.md, and otherwise "
                                 + PasswordChange.BY_RESTARTS);
             }
@@ -63,7 +63,7 @@ final class MemberLogins implements Closeable {
         if (rules().contains("nopass")) {
             throw new ToolException(
                     "the user needs no password on " + address + ", so adding one would lock out its clients",
-                    "set its first password with ACL SETUSER");
+                    "set its first password as in \"By hand\" in docs/operate/group-procedures.md");
         }
     }
 

@@ -59,6 +59,7 @@ final class Rounds {
         Throwable cause = e.getCause();
         return e instanceof Pending
                 || (e instanceof RefusedException refused && refused.error().startsWith("LOADING"))
+                || (cause instanceof RefusedException login && login.error().startsWith("LOADING"))
                 || cause instanceof SocketException
                 || cause instanceof SocketTimeoutException
                 || cause instanceof UnknownHostException

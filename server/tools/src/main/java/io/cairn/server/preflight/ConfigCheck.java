@@ -3,7 +3,7 @@ package io.cairn.server.preflight;
 import io.cairn.server.Main;
 import io.cairn.server.StartupRules;
 import io.cairn.server.acl.Users;
-import io.cairn.server.cluster.settings.SettingSources;
+import io.cairn.server.cluster.settings.FileDifference;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
@@ -188,21 +188,19 @@ final class ConfigCheck {
         CommandTable table = renamed(StartupRules.commands());
         run(new StartupRules.Rule(
                 true,
-                () -> StartupRules.settingSources(configuration, table).stream()
-                        .filter(SettingSources.Source::overridesFiles)
-                        .forEach(this::overridden),
+                () -> StartupRules.overriddenSettings(configuration, table).forEach(this::overridden),
                 List.of(Directives.DIR)));
     }
 
-    private void overridden(SettingSources.Source source) {
-        Setting setting = source.setting();
+    private void overridden(FileDifference difference) {
+        Setting setting = difference.setting();
         add(
-                source.isConflict() ? Severity.WARNING : Severity.NOTE,
+                Severity.WARNING,
                 setting.isUser()
                         ? last(line -> line.is("user") && line.words().get(1).equals(setting.name()))
                         : origins.get(configuration.find(setting.name())),
                 setting + " comes from " + GroupDirectives.SETTINGS_FILE
-                        + " in the data directory; the state of the files is " + source.fileState());
+                        + " in the data directory, which overrides the configuration");
     }
 
     private void ignored() {

@@ -111,11 +111,13 @@ record ClusterStatus(
         NodeStatus primary = null;
         Map<String, String> addresses = new HashMap<>();
         Map<String, GroupReport> answers = new LinkedHashMap<>();
+        Map<String, List<SettingDifference>> differences = new LinkedHashMap<>();
         for (Member member : members) {
             addresses.put(member.id(), member.address());
             NodeStatus status = member.status();
             if (status != null && status.group() != null) {
                 answers.put(member.address(), status.group());
+                differences.put(member.address(), status.settingDifferences());
                 if (member.slotCount() > 0 && status.role().equals("primary")) {
                     primary = status;
                 }
@@ -123,7 +125,7 @@ record ClusterStatus(
                 answers.put(member.address(), GroupReport.of(InfoFields.parse(""))); // it may well count for the quorum
             }
         }
-        return GroupStatus.of(primary, addresses, answers);
+        return GroupStatus.of(primary, addresses, answers).plus(SettingDifference.warnings(differences, true));
     }
 
     private static List<ListedNode> ordered(List<ListedNode> nodes) {

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,15 @@ record GroupStatus(
                 warnings(tolerance, report, answers));
     }
 
+    /** This status with further warnings. */
+    GroupStatus plus(List<String> more) {
+        return new GroupStatus(
+                tolerance,
+                successors,
+                roleChanges,
+                Stream.concat(warnings.stream(), more.stream()).toList());
+    }
+
     private static List<String> warnings(
             LossTolerance tolerance, GroupReport primary, Map<String, GroupReport> answers) {
         List<String> warnings = new ArrayList<>();
@@ -73,14 +83,10 @@ record GroupStatus(
                         + ", and would apply that as the primary; set the same value on all nodes");
             }
         });
-        String local = primary.passwordLocal();
-        if (local != null) {
+        if ("not_sharing".equals(primary.passwordLocal())) {
             warnings.add(
-                    "a password that is set with CONFIG SET requirepass stays on one node, and a failover undoes it, because "
-                            + (local.equals("replication_user")
-                                    ? "default is also the replication user (masteruser)"
-                                    : "group-share-settings is off")
-                            + "; follow \"A new password\" in docs/operate/group-procedures.md");
+                    "a password that is set with CONFIG SET requirepass stays on one node, and a failover undoes it,"
+                            + " because group-share-settings is off; follow \"A new password\" in docs/operate/group-procedures.md");
         }
         return warnings;
     }

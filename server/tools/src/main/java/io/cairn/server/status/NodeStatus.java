@@ -38,7 +38,8 @@ record NodeStatus(
         @Nullable Wal wal,
         @Nullable Backups backups,
         List<SearchIndex> indexes,
-        @Nullable GroupReport group) {
+        @Nullable GroupReport group,
+        List<SettingDifference> settingDifferences) {
 
     /** The state is {@code up}, {@code down} or {@code full_resync}. */
     record Link(
@@ -124,10 +125,18 @@ record NodeStatus(
         // Redis before 7.0 accepts only one section.
         String info = session.call("INFO") + "\n" + session.call("INFO", "health");
         boolean hasSearch = info.contains("cairn_version:") && info.contains("module:name=search,");
-        return of(address, InfoFields.parse(hasSearch ? info + "\n" + session.call("INFO", "search") : info));
+        InfoFields fields = InfoFields.parse(hasSearch ? info + "\n" + session.call("INFO", "search") : info);
+        // A node with a critical problem, such as a hung disk, may be unable to read its files.
+        boolean comparesFiles = fields.text("group_settings_source").matches("group|former_group")
+                && problems(fields).stream().noneMatch(problem -> problem.severity() == HealthLevel.CRITICAL);
+        return of(address, fields, comparesFiles ? SettingDifference.query(session) : List.of());
     }
 
     static NodeStatus of(String address, InfoFields info) {
+        return of(address, info, List.of());
+    }
+
+    private static NodeStatus of(String address, InfoFields info, List<SettingDifference> settingDifferences) {
         List<Problem> problems = problems(info);
         boolean isReplica = info.isReplica();
         return new NodeStatus(
@@ -155,7 +164,8 @@ record NodeStatus(
                 info.number("wal_enabled") == 1 ? wal(info) : null,
                 info.has("backup_last_time") ? backups(info) : null,
                 indexes(info),
-                info.isGroup() ? GroupReport.of(info) : null);
+                info.isGroup() ? GroupReport.of(info) : null,
+                settingDifferences);
     }
 
     private static List<SearchIndex> indexes(InfoFields info) {

@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "The user needs the commands INFO, CLUSTER INFO and CLUSTER NODES, or in a group GROUP INFO and GROUP NODES."
+                    + " With GROUP SOURCES, it also shows the shared settings that differ in the files of a node."
         },
         exitCodeList = {
             "0:No problem was found",

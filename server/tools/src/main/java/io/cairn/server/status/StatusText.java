@@ -17,6 +17,7 @@ import io.cairn.server.tool.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Prints the status of a node or a cluster for a reader. */
@@ -68,6 +69,9 @@ final class StatusText {
         }
         table.print(console);
         print(node.problems(), "", console);
+        warn(
+                SettingDifference.warnings(Map.of(node.address(), node.settingDifferences()), node.groupEnabled()),
+                console);
     }
 
     static void print(ClusterStatus cluster, Console console) {
@@ -150,7 +154,11 @@ final class StatusText {
         }
         console.line("");
         table.print(console);
-        for (String warning : group.warnings()) {
+        warn(group.warnings(), console);
+    }
+
+    private static void warn(List<String> warnings, Console console) {
+        for (String warning : warnings) {
             console.line("");
             console.line("warning: %s", warning);
         }

@@ -55,7 +55,7 @@ public final class GroupCommands {
                         "info",
                         call -> new Reply.Verbatim(
                                 "txt", replies().info().lines().getBytes(StandardCharsets.UTF_8))))
-                .sub(ClusterCommands.change("create", 2, call -> ok(GroupCommands::create)))
+                .sub(ClusterCommands.change("create", 2, call -> ok(this::create)))
                 .sub(ClusterCommands.change("meet", -4, call -> ClusterCommands.meet(call, control())))
                 .sub(ClusterCommands.change("forget", 3, call -> ok(node -> node.forget(call.text(2)))))
                 .sub(ClusterCommands.change("replicate", 3, call -> ok(node -> replicate(node, call.text(2))))
@@ -91,11 +91,11 @@ public final class GroupCommands {
                         "REPLICATE <node-id>",
                         "    Make this node a replica of the group's primary.",
                         "RESET-SETTINGS ALL | DIRECTIVE <name> | USER <name>",
-                        "    Return directives to each member's configuration, and users to that of the primary.",
+                        "    On the primary, replace shared directives or users with those in its files.",
                         "SETTINGS",
-                        "    List the directives and users whose changes the group shares.",
+                        "    List the shared directives and users that commands have changed.",
                         "SOURCES",
-                        "    Show where this node's users and shareable directives come from.",
+                        "    List the shared directives and users that differ in this node's files.",
                         "WRITES-AFTER <offset>",
                         "    Return 1 if this node may have writes after a replication offset, otherwise 0."))
                 .build();
@@ -141,12 +141,12 @@ public final class GroupCommands {
         }
     }
 
-    private static void create(ClusterControl node) {
+    private void create(ClusterControl node) {
         Topology now = node.topology();
         if (now.owner(0) != null || now.myself().is(NodeFlag.REPLICA)) {
             throw new CommandException("ERR This node already knows the primary of a group");
         }
-        node.createGroup();
+        settings.createGroup(node::createGroup);
     }
 
     private static void replicate(ClusterControl node, String id) {

@@ -21,12 +21,6 @@ record BusMembers(ClusterService cluster) implements SharingMembers {
     }
 
     @Override
-    public boolean isPrimary() {
-        Topology now = cluster.control().topology();
-        return now.votes() && !now.myself().is(NodeFlag.REPLICA);
-    }
-
-    @Override
     public boolean includes(String node) {
         return cluster.control().topology().node(node) != null;
     }
@@ -40,6 +34,13 @@ record BusMembers(ClusterService cluster) implements SharingMembers {
     public boolean haveEqualUsers() {
         long own = cluster.groupBus().own().usersDigest();
         return own != 0 && notes().allMatch(note -> note != null && note.usersDigest() == own);
+    }
+
+    @Override
+    public boolean haveEqualDirectives() {
+        int own = cluster.groupBus().own().settings().digest();
+        return own != 0
+                && notes().allMatch(note -> note != null && note.settings().digest() == own);
     }
 
     /** The notes of the other nodes, with null for one that has sent none. */

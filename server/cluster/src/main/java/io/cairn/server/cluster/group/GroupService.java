@@ -13,7 +13,6 @@ import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
-import io.cairn.server.cluster.settings.PasswordSource;
 import io.cairn.server.cluster.settings.SettingsComparison;
 import io.cairn.server.cluster.settings.SettingsReplication;
 import io.cairn.server.cluster.settings.SharedSettings;
@@ -69,7 +68,9 @@ public final class GroupService implements PrimaryRoute {
     private final EmptyNodeJoin emptyNodeJoin;
     private final ReplicaReads reads;
     private final int processToken;
-    private final @Nullable SettingsReplication sharing;
+    private final SharedSettings shared;
+    private final SettingsReplication sharing;
+    private final LoginGate gate;
     private final SettingsComparison comparison;
     private final Relays relays;
     private final PrimaryPort port = new PrimaryPort();
@@ -90,7 +91,7 @@ public final class GroupService implements PrimaryRoute {
             Replication replication,
             Sessions sessions,
             Users users,
-            @Nullable SharedSettings shared,
+            SharedSettings shared,
             Transport transport,
             Tls tls) {
         this.configuration = configuration;
@@ -104,9 +105,11 @@ public final class GroupService implements PrimaryRoute {
         emptyNodeJoin = new EmptyNodeJoin(cluster, engine);
         processToken = cluster.random().nextInt(1, 1 << Short.SIZE);
         reads = new ReplicaReads(configuration, engine, replication);
-        sharing = shared == null || shared.isDetached()
-                ? null
-                : new SettingsReplication(shared, engine, replication, new BusMembers(cluster));
+        this.shared = shared;
+        BusMembers members = new BusMembers(cluster);
+        gate = new LoginGate(cluster, replication, sessions, users, shared.isSharing() && members.hasJoined());
+        sharing = new SettingsReplication(shared, engine, replication, members, gate::received);
+        users.suspendWhile(name -> gate.isClosed() && shared.sharesUser(name) && !sharing.leads());
         comparison = new SettingsComparison(configuration, sharing, engine.clock()::monotonicMillis);
         relays = new Relays(
                 this,
@@ -128,14 +131,20 @@ public final class GroupService implements PrimaryRoute {
         return port;
     }
 
-    /** What shares the changes of settings, or null without {@code group-share-settings}. */
-    public @Nullable SettingsReplication sharing() {
+    /** What shares the changes of settings. */
+    public SettingsReplication sharing() {
         return sharing;
     }
 
     /** The port for Sentinel clients. */
     public DiscoveryPort discovery() {
         return discovery;
+    }
+
+    /** Starts to compare this node's users with those of the others. Call it once the bus runs, before the data is loaded. */
+    public void busStarted() {
+        long startMillis = nowMillis();
+        cluster.everyTick(() -> gate.update(nowMillis() - startMillis, sharing.leads()));
     }
 
     /**
@@ -148,10 +157,8 @@ public final class GroupService implements PrimaryRoute {
         synchronized (this) {
             isRunning = true;
         }
-        if (sharing != null) {
-            sharing.start();
-            emptyNodeJoin.start();
-        }
+        sharing.start();
+        emptyNodeJoin.start();
         cluster.beforeFollowing(this::stepDown);
         cluster.control().follow(topology -> update());
         cluster.everyTick(this::tick);
@@ -256,9 +263,7 @@ public final class GroupService implements PrimaryRoute {
                 }
             }
         }
-        if (sharing != null) {
-            sharing.primaryChanged();
-        }
+        sharing.primaryChanged();
         relays.routeChanged();
         discovery.routeChanged();
     }
@@ -346,15 +351,10 @@ public final class GroupService implements PrimaryRoute {
         comparison.addTo(fields, cluster.groupBus().own().usersDigest(), others);
     }
 
-    /** Says why a new password of {@code default} on the primary would not reach the other members. */
+    /** Says that a new password of {@code default} on the primary would not reach the other members. */
     private void addLocalPasswords(InfoSection.Fields fields) {
-        if (users.first().isOpen()) {
-            return;
-        }
-        if (sharing == null) {
+        if (!users.first().isOpen() && !shared.isSharing()) {
             fields.add("group_password_local", "not_sharing");
-        } else if (PasswordSource.replicationUser(configuration).equals(Users.DEFAULT)) {
-            fields.add("group_password_local", "replication_user");
         }
     }
 
@@ -380,8 +380,6 @@ public final class GroupService implements PrimaryRoute {
         discovery.close();
         relays.close();
         emptyNodeJoin.close();
-        if (sharing != null) {
-            sharing.close();
-        }
+        sharing.close();
     }
 }

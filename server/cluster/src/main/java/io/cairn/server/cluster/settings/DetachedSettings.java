@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.settings;
 
+import io.cairn.server.cluster.settings.SettingsEditor.Role;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.config.ConfigText;
 import io.cairn.server.info.InfoSection;
@@ -13,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Owns the {@link SharedSettings} of a node without sharing, which has left its group or was restored from a group's backup.
- * They apply and record changes until the node's own files have the same values. Their file is then deleted, and all
+ * Owns the {@link SharedSettings} of a node that does not share. If it has left its group or was restored from a group's
+ * backup, they apply and record changes until the node's own files have the same values. They are then deleted, and all
  * commands work as on any server.
  *
  * <p><i>Thread-safe.</i>
@@ -25,32 +26,22 @@ public final class DetachedSettings implements SettingsOwner {
     private final SharedSettings settings;
     private final SettingsEditor editor;
 
-    /** Creates the owner of settings that are {@linkplain SharedSettings#isDetached detached}. */
+    /** Creates the owner, which {@link #start} activates. */
     public DetachedSettings(SharedSettings settings) {
         this.settings = settings;
         editor = new SettingsEditor(settings);
     }
 
-    /** Records the edits that the node has started with. Call it after {@link SharedSettings#applyTo}. */
+    /** Takes over the settings of a server without {@code group-enabled}. Call it after {@link SharedSettings#applyTo}. */
     public synchronized void start() {
-        if (!editor.share(editor.unsharedEdits())) {
-            LOG.warn("the edited users are in effect, but too large for the settings of the former group");
-        }
+        settings.detach();
+        forgetIfSaved();
         try {
-            store();
-        } catch (IOException e) { // a server must start on a full disk, and the next start finds the same edits
+            settings.store();
+        } catch (IOException e) { // a server must start on a full disk
             LOG.error("cannot store the settings of the former group reason=\"{}\"", e.toString());
         }
-        if (isActive()) {
-            LOG.warn(
-                    "the users and directives of the former group override this node's files; save them with CONFIG REWRITE,"
-                            + " and with ACL SAVE if there is an aclfile");
-        }
-    }
-
-    /** Whether the settings still apply. */
-    boolean isActive() {
-        return settings.storedText() != null;
+        settings.logDifferences();
     }
 
     @Override
@@ -64,18 +55,18 @@ public final class DetachedSettings implements SettingsOwner {
         if (affected.isEmpty()) {
             work.run();
         } else {
-            run(() -> editor.change(affected, work, true), work);
+            run(() -> editor.change(affected, work, Role.PRIMARY), work);
         }
     }
 
     @Override
     public void loadUsers(Session client, Runnable work) {
-        run(() -> editor.loadUsers(true), work);
+        run(() -> editor.loadUsers(Role.PRIMARY), work);
     }
 
     @Override
     public void save(Session client, boolean savesUsers, Runnable work) {
-        run(() -> editor.save(work, savesUsers), work);
+        run(work, work);
     }
 
     @Override
@@ -86,39 +77,44 @@ public final class DetachedSettings implements SettingsOwner {
     }
 
     @Override
-    public synchronized List<SettingSources.Source> sources() {
+    public synchronized List<FileDifference> differences() {
         settings.readFiles();
-        return new SettingSources(settings).all();
+        return settings.differences();
     }
 
     /** Runs a command in its recorded form while the settings apply, and otherwise in its plain form. */
-    synchronized void run(Runnable recorded, Runnable plain) {
-        if (!isActive()) {
+    private synchronized void run(Runnable recorded, Runnable plain) {
+        if (!settings.document().hasValues()) {
             plain.run();
             return;
         }
         recorded.run();
+        forgetIfSaved();
         try {
-            store();
+            settings.store();
         } catch (IOException e) {
             throw new CommandException("ERR The command took effect, but a restart may undo it, because "
                     + SettingsFile.NAME + " cannot be written: " + ConfigText.reason(e));
         }
     }
 
-    private void store() throws IOException {
-        if (settings.known().stream()
-                .filter(settings::isShared)
-                .allMatch(setting -> settings.state(setting) == FileState.CURRENT)) {
-            settings.delete();
-            LOG.info("deleted the settings of the former group, because this node's files have the same values");
-        } else {
-            settings.store();
+    /** Drops the values if the files have the same ones. The caller stores the result. */
+    synchronized void forgetIfSaved() {
+        if (!settings.document().hasValues()) {
+            return;
+        }
+        try {
+            if (differences().stream().allMatch(each -> each.setting().equals(SettingsDocument.SHARING))) {
+                settings.forgetValues();
+                LOG.info("deleted the settings of the former group, because this node's files have the same values");
+            }
+        } catch (CommandException e) {
+            LOG.warn("keeping the settings of the former group reason=\"{}\"", e.getMessage());
         }
     }
 
-    /** Adds the edits that are not in effect to INFO. */
+    /** Says in INFO whether the settings still apply. */
     public void addTo(InfoSection.Fields fields) {
-        SettingsComparison.addConflicts(fields, settings);
+        SettingsComparison.addSource(fields, settings);
     }
 }

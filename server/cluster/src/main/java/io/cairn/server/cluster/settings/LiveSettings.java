@@ -29,6 +29,12 @@ import org.slf4j.LoggerFactory;
 final class LiveSettings {
     private static final Logger LOG = LoggerFactory.getLogger(LiveSettings.class);
 
+    /** The shareable directives. */
+    static final List<Setting> DIRECTIVES = Directives.ALL.stream()
+            .filter(Directive::shared)
+            .map(each -> Setting.directive(each.name()))
+            .toList();
+
     /** The settings whose last shared value this node could not apply. */
     final Set<Setting> rejected = new ConcurrentSkipListSet<>();
 

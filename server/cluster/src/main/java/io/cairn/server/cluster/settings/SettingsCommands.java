@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The handlers of GROUP SETTINGS, GROUP SOURCES and GROUP RESET-SETTINGS.
+ * The handlers of GROUP SETTINGS, GROUP SOURCES and GROUP RESET-SETTINGS, and the seeding of a new group.
  *
  * <p><i>Thread-safe.</i>
  *
@@ -24,18 +24,19 @@ public record SettingsCommands(
     /** Lists the kind, name and value of each shared setting. The rules of users are left to ACL LIST. */
     public Reply list() {
         SharedSettings settings = enabled().settings();
-        return Reply.array(new SettingSources(settings)
-                .changed().stream()
-                        .map(setting -> describe(
-                                setting, settings.document().entry(setting).value()))
-                        .toList());
+        return Reply.array(settings.changed().stream()
+                .map(setting -> describe(setting, settings.document().value(setting)))
+                .toList());
     }
 
-    /** Lists the kind and name of each user and shareable directive, the source of its value, and the state of the files. */
+    /** Lists the kind and name of each shared setting that differs in this node's files, how, and the command that saves it. */
     public Reply sources() {
-        return Reply.array(enabled().sources().stream()
-                .map(each ->
-                        Stream.of(each.setting().kind().code(), each.setting().name(), each.source(), each.fileState()))
+        return Reply.array(enabled().differences().stream()
+                .map(each -> Stream.of(
+                        each.setting().kind().code(),
+                        each.setting().name(),
+                        each.kind().code(),
+                        each.saveCommand()))
                 .map(fields -> Reply.array(fields.map(Reply::bulk).toList()))
                 .toList());
     }
@@ -45,7 +46,7 @@ public record SettingsCommands(
         return Reply.array(List.of(Reply.bulk(setting.kind().code()), Reply.bulk(setting.name()), Reply.bulk(shown)));
     }
 
-    /** Stops sharing one setting or all, and returns their number. */
+    /** Gives one setting or all the values in this node's files, and returns how many have changed. */
     public Reply reset(Call call) {
         SettingsOwner shared = enabled();
         Predicate<Setting> selected = selection(call);
@@ -56,6 +57,11 @@ public record SettingsCommands(
         } finally {
             session.changesUsers(false);
         }
+    }
+
+    /** Runs GROUP CREATE. */
+    public void createGroup(Runnable work) {
+        enabled().createGroup(work);
     }
 
     private Predicate<Setting> selection(Call call) {
@@ -74,7 +80,7 @@ public record SettingsCommands(
 
     private SettingsOwner enabled() {
         if (sharing == null) {
-            throw new CommandException("ERR This instance has group-share-settings disabled");
+            throw new CommandException("ERR This instance has no shared settings");
         }
         return sharing;
     }

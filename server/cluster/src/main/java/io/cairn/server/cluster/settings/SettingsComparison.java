@@ -45,7 +45,7 @@ public final class SettingsComparison {
     private long directivesSettleMillis = Long.MIN_VALUE;
     private long usersSettleMillis = Long.MIN_VALUE;
 
-    /** Takes the current values as the configured ones. {@code sharing} is null without {@code group-share-settings}. */
+    /** Takes the current values as the configured ones. Without {@code sharing}, it compares only the directives. */
     public SettingsComparison(
             Configuration configuration, @Nullable SettingsReplication sharing, LongSupplier monotonicMillis) {
         this.configuration = configuration;
@@ -62,7 +62,7 @@ public final class SettingsComparison {
     public synchronized SettingsNote note() {
         List<String> now = COMPARED.stream().map(configuration::text).toList();
         SettingsDocument shared = sharing == null ? document : sharing.settings.document();
-        if (shared != document || !now.equals(values)) {
+        if (shared != document || !now.equals(values) || note.isSharing() != isSharing()) {
             long settleMillis = monotonicMillis.getAsLong() + SETTLE_MILLIS;
             SettingsNote before = note;
             usersSettleMillis = shared.equals(document) ? usersSettleMillis : settleMillis;
@@ -81,17 +81,18 @@ public final class SettingsComparison {
             Directive directive = COMPARED.get(i);
             Setting setting = Setting.directive(directive.name());
             String value = values.get(i);
-            SettingsDocument.Entry entry = document.entries().get(setting);
             if (!value.equals(directive.defaultValue())) { // so that a release can add directives
                 add(all, directive, value);
             }
-            if (!value.equals(initial.get(i))) {
+            if (!value.equals(initial.get(i)) || document.entry(setting).revision() > 0) {
                 add(changes, directive, value);
-            } else if (entry != null && sharing != null) { // an edited file is not a change at runtime
-                add(changes, directive, sharing.settings.edited.contains(setting) ? entry.value() : value);
             }
         }
-        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), sharing != null);
+        return new SettingsNote((int) all.getValue() | 1, (int) changes.getValue(), isSharing());
+    }
+
+    private boolean isSharing() {
+        return sharing != null && sharing.isSharingOrUndecided();
     }
 
     private static void add(CRC32C digest, Directive directive, @Nullable String value) {
@@ -116,22 +117,29 @@ public final class SettingsComparison {
         if (sharing == null) {
             return;
         }
-        int changes = new SettingSources(sharing.settings).changed().size();
+        addSource(fields, sharing.settings);
+        addIfAny(fields, "group_settings_local", sharing.obstacle());
+        if (!isSharing()) {
+            return;
+        }
+        int changes = sharing.settings.changed().size();
         fields.add("group_shared_settings", changes);
         fields.add("group_settings_format", document.isComplete() ? 2 : 1);
-        addIfAny(fields, "group_settings_local", sharing.obstacle());
         if (changes > 0) {
             addIfAny(
                     fields,
                     "group_not_sharing",
                     select(others, other -> !other.settings().isSharing()));
         }
-        addIfAny(fields, "group_settings_rejected", SettingSources.names(sharing.settings.live.rejected));
-        addConflicts(fields, sharing.settings);
     }
 
-    static void addConflicts(InfoSection.Fields fields, SharedSettings settings) {
-        addIfAny(fields, "group_settings_conflict", SettingSources.names(settings.baselines.conflicts()));
+    /** Adds where the users and directives come from, and which of them differ from that source. */
+    static void addSource(InfoSection.Fields fields, SharedSettings settings) {
+        fields.add(
+                "group_settings_source",
+                settings.isSharing() ? "group" : settings.document().hasValues() ? "former_group" : "files");
+        addIfAny(fields, "group_settings_rejected", SharedSettings.names(settings.live.rejected));
+        addIfAny(fields, "group_settings_rescued", SharedSettings.names(settings.rescued));
     }
 
     /** A node that is still loading has no digest of its users, and has reported nothing else either. */

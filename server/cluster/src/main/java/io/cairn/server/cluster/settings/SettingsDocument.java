@@ -1,59 +1,45 @@
 package io.cairn.server.cluster.settings;
 
 import io.cairn.server.acl.Users;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.settings.Setting;
-import java.util.Collection;
 import java.util.Collections;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The users of a group, and the directives that were changed at runtime on its primaries. {@link SettingsText} has its
- * formats.
+ * The users and the shareable directives of a group. {@link SettingsText} has its formats.
  *
- * <p>A <i>complete</i> document lists all users, so a deleted one needs no entry. A group starts with a partial one, which
- * has only the changes.
+ * <p>A <i>complete</i> document lists all users, so a deleted one needs no entry. A partial one has only the changes. It
+ * comes from a group whose users do not fit, or from one of an earlier release whose members have different users.
+ *
+ * <p>A group that does not share its settings records that as an entry for {@link #SHARING}.
  *
  * <p><i>Immutable.</i>
  *
+ * @param revision rises by one with each change
+ * @param aclSave the last revision at which the primary ran ACL SAVE, or 0
  * @param localUsers the replication users, which a complete document omits without deleting them
  */
-record SettingsDocument(Revisions revisions, boolean isComplete, Set<Setting> localUsers, Map<Setting, Entry> entries) {
+record SettingsDocument(
+        long revision, long aclSave, boolean isComplete, Set<Setting> localUsers, Map<Setting, Entry> entries) {
     /**
-     * @param latest rises by one with each change
-     * @param files the last revision at which the primary saved its users, or took some from its files
-     * @param aclSave the last revision at which it saved them
-     */
-    record Revisions(long latest, long files, long aclSave) {}
-
-    /**
-     * @param revision that of its last change, so that repeating a change overrides the local changes of replicas; 0 for a
-     *     user that is as it was configured
+     * @param revision that of the command that has set it, or 0 if it was seeded
      * @param value the directive's value or the user's rules, or null if the user was deleted
-     * @param saved what the ACL file of a single server would have. Without an ACL file it equals the value
      */
-    record Entry(
-            long revision, @Nullable String value, @Nullable String saved) {
-        boolean isEmpty() {
-            return value == null && saved == null;
-        }
+    record Entry(long revision, @Nullable String value) {}
 
-        boolean isSaved() {
-            return Objects.equals(value, saved);
-        }
-    }
+    /** Stands for no document, and is neither stored nor sent. */
+    static final SettingsDocument EMPTY = new SettingsDocument(0, 0, false, Set.of(), Map.of());
 
-    static final SettingsDocument EMPTY = new SettingsDocument(new Revisions(0, 0, 0), false, Set.of(), Map.of());
     static final Setting DEFAULT_USER = Setting.user(Users.DEFAULT);
+    static final Setting SHARING = Setting.directive(GroupDirectives.SHARE_SETTINGS.name());
 
-    /** The deletion of an unknown user is kept for this many revisions, because a replica may have that user locally. */
-    static final int DELETION_REVISIONS = 100;
-
-    private static final Entry ABSENT = new Entry(0, null, null);
+    private static final Entry ABSENT = new Entry(0, null);
 
     SettingsDocument {
         localUsers = Collections.unmodifiableSet(new TreeSet<>(localUsers));
@@ -66,13 +52,23 @@ record SettingsDocument(Revisions revisions, boolean isComplete, Set<Setting> lo
                 || (isComplete && setting.isUser() && !localUsers.contains(setting) && !setting.equals(DEFAULT_USER));
     }
 
-    /** The entry of a setting, or an empty one. */
+    /** The entry of a setting, or one without a value. */
     Entry entry(Setting setting) {
         return entries.getOrDefault(setting, ABSENT);
     }
 
+    @Nullable
+    String value(Setting setting) {
+        return entry(setting).value();
+    }
+
+    /** Whether it decides on any user or directive other than {@link #SHARING}. */
+    boolean hasValues() {
+        return isComplete || entries.keySet().stream().anyMatch(setting -> !setting.equals(SHARING));
+    }
+
     long nextRevision() {
-        return revisions.latest() + 1;
+        return revision + 1;
     }
 
     /** The next revision, with these entries. */
@@ -80,56 +76,54 @@ record SettingsDocument(Revisions revisions, boolean isComplete, Set<Setting> lo
         Map<Setting, Entry> next = new TreeMap<>(entries);
         next.putAll(changes);
         if (isComplete) {
-            next.entrySet()
-                    .removeIf(each -> each.getValue().isEmpty()
-                            && (!entry(each.getKey()).isEmpty()
-                                    || each.getValue().revision() <= Math.max(0, nextRevision() - DELETION_REVISIONS)));
+            next.values().removeIf(entry -> entry.value() == null);
         }
         Set<Setting> local = new TreeSet<>(localUsers);
         local.removeAll(changes.keySet());
-        return new SettingsDocument(
-                new Revisions(nextRevision(), revisions.files(), revisions.aclSave()), isComplete, local, next);
+        return new SettingsDocument(nextRevision(), aclSave, isComplete, local, next);
     }
 
-    /** This revision, without some entries. */
-    SettingsDocument without(Collection<Setting> settings) {
-        Map<Setting, Entry> next = new TreeMap<>(entries);
-        settings.forEach(next::remove);
-        return new SettingsDocument(revisions, isComplete, localUsers, next);
-    }
-
-    /** This revision, as one that has come from the primary's files. */
-    SettingsDocument fromFiles() {
-        long latest = revisions.latest();
-        return new SettingsDocument(
-                new Revisions(latest, latest, revisions.aclSave()), isComplete, localUsers, entries);
-    }
-
-    /** The next revision, in which all users are saved. */
-    SettingsDocument saved() {
-        Map<Setting, Entry> saved = new TreeMap<>(entries);
-        saved.replaceAll((setting, entry) -> new Entry(entry.revision(), entry.value(), entry.value()));
-        long next = nextRevision();
-        return new SettingsDocument(
-                new Revisions(next, next, next),
-                isComplete,
-                localUsers,
-                with(saved).entries());
-    }
-
-    /** The next revision, which also has those of the primary's users that this one does not cover. */
-    SettingsDocument completed(Map<Setting, String> users, Setting replicationUser) {
+    /** This revision, as one that lists all users. It omits the replication user, unless that has been shared before. */
+    SettingsDocument completed(Setting replicationUser) {
         Set<Setting> local = new TreeSet<>(localUsers);
-        if (entry(replicationUser).isEmpty()) {
+        if (value(replicationUser) == null) {
             local.add(replicationUser);
         }
-        Map<Setting, Entry> all = new TreeMap<>(entries);
-        all.values().removeIf(Entry::isEmpty);
-        users.forEach((user, rules) -> {
-            if (!covers(user) && !local.contains(user)) {
-                all.put(user, new Entry(0, rules, rules));
-            }
-        });
-        return new SettingsDocument(revisions, true, local, all).with(Map.of());
+        return new SettingsDocument(
+                revision,
+                aclSave,
+                true,
+                local,
+                without((setting, entry) -> entry.value() == null).entries());
+    }
+
+    /** The next revision, which makes every member write its ACL file. */
+    SettingsDocument saved() {
+        return new SettingsDocument(nextRevision(), nextRevision(), isComplete, localUsers, entries);
+    }
+
+    /** What stays in effect outside the group and in its backups: the users, and the directives that commands have set. */
+    SettingsDocument detached() {
+        SettingsDocument kept =
+                without((setting, entry) -> setting.equals(SHARING) || (!setting.isUser() && entry.revision() == 0));
+        return kept.hasValues() ? new SettingsDocument(revision, 0, isComplete, localUsers, kept.entries()) : EMPTY;
+    }
+
+    /** Whether it records that the group does not share its settings. */
+    boolean isTurnedOff() {
+        return entries.containsKey(SHARING);
+    }
+
+    /** This revision, with that record. {@code command} is the revision of the command that has ended the sharing, or 0. */
+    SettingsDocument turnedOff(long command) {
+        Map<Setting, Entry> next = new TreeMap<>(entries);
+        next.put(SHARING, new Entry(command, "no"));
+        return new SettingsDocument(revision, aclSave, isComplete, localUsers, next);
+    }
+
+    private SettingsDocument without(BiPredicate<Setting, Entry> isRemoved) {
+        Map<Setting, Entry> next = new TreeMap<>(entries);
+        next.entrySet().removeIf(each -> isRemoved.test(each.getKey(), each.getValue()));
+        return new SettingsDocument(revision, aclSave, isComplete, localUsers, next);
     }
 }

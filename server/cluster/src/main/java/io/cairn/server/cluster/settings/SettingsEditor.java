@@ -1,30 +1,45 @@
 package io.cairn.server.cluster.settings;
 
+import static io.cairn.server.cluster.settings.SettingsDocument.DEFAULT_USER;
+import static io.cairn.server.cluster.settings.SettingsDocument.SHARING;
+
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.server.acl.AclException;
+import io.cairn.server.acl.ConfiguredUsers;
 import io.cairn.server.cluster.settings.SettingsDocument.Entry;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.config.Directives;
 import io.cairn.server.settings.Setting;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Runs the commands that change, load and save settings. On a primary each one yields the next revision of the
- * {@link SharedSettings}, which the caller stores and replicates. On a replica it stays local.
+ * {@link SharedSettings}, which the caller stores and replicates.
  *
- * <p><i>Guarded by the owner of the {@link SharedSettings}</i>, except for {@link #affectedBy}.
+ * <p><i>Guarded by the owner of the {@link SharedSettings}</i>, except for {@link #affectedBy} and the checks.
  */
 final class SettingsEditor {
+    /** The role in which a node runs a command. */
+    enum Role {
+        /** It leads, or it does not share. */
+        PRIMARY,
+        /** It has yet to confirm that it leads, so the caller shares the change later. */
+        CANDIDATE,
+        REPLICA
+    }
+
     private static final Logger LOG = LoggerFactory.getLogger(SettingsEditor.class);
 
     /** The part of the document that enabled users cannot take, so that revocations and directives still fit. */
@@ -32,155 +47,246 @@ final class SettingsEditor {
 
     private final SharedSettings settings;
     private final LiveSettings live;
-    private final SharedAclFile aclFile;
 
     SettingsEditor(SharedSettings settings) {
         this.settings = settings;
         live = settings.live;
-        aclFile = new SharedAclFile(settings);
     }
+
+    // ---- checks
+
+    /** Refuses a change of a shared user on a replica. A command that changes nothing passes, for scripts that visit all nodes. */
+    void checkUser(Setting user, Supplier<@Nullable String> rules, Role role) {
+        if (role == Role.REPLICA
+                && settings.sharesUser(user.name())
+                && !Objects.equals(rules.get(), live.value(user))) {
+            throw new CommandException(
+                    "READONLY You can't change the shared user " + SharedSettings.names(List.of(user))
+                            + " on a replica. Send the command to the primary of the group.");
+        }
+    }
+
+    /** Checks CONFIG SET requirepass. For the replication user it may only complete a rotation on this node. */
+    void checkPassword(String password, Role role) {
+        String now = live.value(DEFAULT_USER);
+        String next = live.users().withRequirepass(password);
+        checkUser(DEFAULT_USER, () -> next, role);
+        if (!settings.isSharing() || !live.replicationUser().equals(DEFAULT_USER) || next.equals(now)) {
+            return;
+        }
+        String masterauth = settings.configuration.text(Directives.MASTERAUTH);
+        boolean isAccepted = !password.isEmpty() && UserRules.passwords(now).containsAll(UserRules.passwords(next));
+        if (!isAccepted || !(masterauth.isEmpty() || masterauth.equals(password))) {
+            throw new CommandException("ERR The nodes of this group log in to each other as default, so this password"
+                    + " would stay on one node, and a failover would undo it. Run cairn group password, or follow"
+                    + " \"A new password\" in docs/operate/group-procedures.md");
+        }
+    }
+
+    // ---- commands
 
     /** The settings that go into the document if a command changes the named ones. It does not block. */
     List<Setting> affectedBy(List<Setting> named) {
         Setting password = Setting.directive(Directives.REQUIREPASS.name());
         return named.stream()
-                .map(setting -> setting.equals(password) ? SettingsDocument.DEFAULT_USER : setting)
+                .map(setting -> setting.equals(password) ? DEFAULT_USER : setting)
                 .filter(settings::isRecorded)
                 .toList();
     }
 
     /** Runs CONFIG SET, ACL SETUSER or ACL DELUSER. */
-    void change(List<Setting> affected, Runnable work, boolean isPrimary) {
+    void change(List<Setting> affected, Runnable work, Role role) {
+        record(affected, work, role);
+        affected.forEach(live.rejected::remove);
+    }
+
+    private void record(Collection<Setting> affected, Runnable work, Role role) {
         Map<Setting, @Nullable String> before = new HashMap<>();
         affected.forEach(setting -> before.put(setting, live.value(setting)));
         work.run();
-        Set<Setting> edits = new TreeSet<>(settings.edited);
-        affected.forEach(settings.edited::remove);
-        if (isPrimary && !share(affected)) {
+        if (role == Role.PRIMARY && !share(affected)) {
             live.apply(affected, before::get);
-            settings.edited.addAll(edits);
-            throw tooLarge();
+            throw new CommandException("ERR The shared settings would exceed " + SharedDocument.MAX_LENGTH
+                    + " bytes. Delete users to free space");
         }
-        affected.forEach(live.rejected::remove);
     }
 
     /** Makes the live values the shared ones. Returns false if the document would become too large. */
     boolean share(Collection<Setting> changed) {
-        if (changed.isEmpty()) {
-            return true;
-        }
-        settings.readFiles();
-        Map<Setting, Entry> entries = new HashMap<>();
-        for (Setting setting : changed) {
-            String value = live.value(setting);
-            boolean needsSave = setting.isUser() && live.users().haveFile() && !settings.edited.contains(setting);
-            entries.put(
-                    setting,
-                    new Entry(
-                            settings.document().nextRevision(),
-                            value,
-                            needsSave ? aclFile.savedAfter(setting, value) : value));
-        }
-        SettingsDocument next = settings.document().with(entries);
-        return advance(changed.stream().anyMatch(settings.edited::contains) ? next.fromFiles() : next);
-    }
-
-    /** The edits that this node has started with, and must {@link #share} as the primary. */
-    List<Setting> unsharedEdits() {
-        return settings.edited.stream().filter(settings::isShareable).toList();
-    }
-
-    /** Whether the document lists all users, and knows this node's replication user. */
-    boolean isComplete() {
         SettingsDocument document = settings.document();
-        Setting user = live.replicationUser();
-        return document.isComplete()
-                && (!document.covers(user) || !document.entry(user).isEmpty());
-    }
-
-    /** Adds all users of this primary to the document. Returns false if they do not fit. */
-    boolean complete() {
-        settings.readFiles();
-        return advance(settings.document().completed(live.values(Setting.Kind.USER), live.replicationUser()));
-    }
-
-    /** Runs ACL LOAD, and returns the users that it has changed. */
-    Set<Setting> loadUsers(boolean isPrimary) {
-        Map<Setting, @Nullable String> loaded = aclFile.load(isPrimary);
-        SettingsDocument document = settings.document();
-        Map<Setting, Entry> entries = new HashMap<>();
-        loaded.forEach((user, value) -> {
-            Entry old = document.entry(user);
-            boolean isNew = !Objects.equals(value, live.value(user))
-                    || (settings.isShared(user) && !old.equals(new Entry(old.revision(), value, value)));
-            if (isNew && settings.isRecorded(user)) {
-                entries.put(user, new Entry(document.nextRevision(), value, value));
-            }
-        });
-        if (isPrimary && !entries.isEmpty() && !advance(document.with(entries).fromFiles())) {
-            throw tooLarge();
+        if (!changed.isEmpty() && !advance(document.with(entries(changed, document.nextRevision())))) {
+            return false;
         }
-        live.apply(loaded.keySet(), loaded::get);
-        settings.matchFiles(settings.files.values());
-        return entries.keySet();
+        changed.forEach(settings.rescued::remove);
+        return true;
     }
 
-    /** Runs CONFIG REWRITE or ACL SAVE. {@code savesSharedUsers} is true if it saves the users of a primary. */
-    void save(Runnable work, boolean savesSharedUsers) {
-        settings.readFiles();
-        Map<Setting, String> before = settings.files.values();
+    private Map<Setting, Entry> entries(Collection<Setting> changed, long revision) {
+        Map<Setting, Entry> entries = new HashMap<>();
+        changed.forEach(setting -> entries.put(setting, new Entry(revision, live.value(setting))));
+        return entries;
+    }
+
+    /** Runs ACL LOAD, which replaces all users, and returns the shared ones that it has changed. */
+    List<Setting> loadUsers(Role role) {
+        ConfiguredUsers file = live.users().configured(settings.configuration);
+        Map<Setting, @Nullable String> loaded = new TreeMap<>();
+        settings.known(Setting.Kind.USER).forEach(user -> loaded.put(user, null));
+        file.rules().forEach((name, rules) -> loaded.put(Setting.user(name), rules));
+        String shared = settings.document().value(DEFAULT_USER);
+        // On one server, requirepass protects such a default. This node may have received only the hash of it.
+        String rules = loaded.get(DEFAULT_USER);
+        if (rules != null
+                && !file.definesDefault()
+                && settings.isShared(DEFAULT_USER)
+                && UserRules.opens(rules, shared)) {
+            loaded.put(DEFAULT_USER, UserRules.withPasswords(rules, UserRules.passwords(shared)));
+        }
+        loaded.forEach((user, value) -> checkUser(user, () -> value, role));
+        List<Setting> changed = take(loaded, role);
+        if (role == Role.PRIMARY && settings.isSharing()) {
+            seed(Setting.Kind.USER);
+        }
+        return changed;
+    }
+
+    /** Gives the selected shared settings the values in this node's files, and returns how many have changed. */
+    int reset(Predicate<Setting> selected) {
+        ConfiguredSettings files = settings.readFiles();
+        Map<Setting, @Nullable String> values = new TreeMap<>();
+        settings.known().stream()
+                .filter(setting -> selected.test(setting) && settings.isShareable(setting))
+                .filter(settings::isRecorded)
+                .forEach(setting -> values.put(setting, files.value(setting)));
+        int count = take(values, Role.PRIMARY).size();
+        LOG.info("shared settings were reset count={}", count);
+        return count;
+    }
+
+    private List<Setting> take(Map<Setting, @Nullable String> values, Role role) {
+        SettingsDocument document = settings.document();
+        if (settings.isShareable(DEFAULT_USER)
+                && UserRules.opens(values.get(DEFAULT_USER), document.value(DEFAULT_USER))) {
+            throw new CommandException("ERR This node's files have no password for the default user, so nothing was"
+                    + " changed. Add one to the files, or run ACL SETUSER default nopass to remove the password");
+        }
+        List<Setting> changed = values.keySet().stream()
+                .filter(setting -> role != Role.REPLICA && settings.isRecorded(setting))
+                .filter(setting -> settings.rescued.contains(setting)
+                        || !Objects.equals(values.get(setting), live.value(setting))
+                        || (document.covers(setting) && !Objects.equals(values.get(setting), document.value(setting))))
+                .toList();
+        record(changed, () -> live.apply(values.keySet(), values::get), role);
+        return changed;
+    }
+
+    /** Runs ACL SAVE, which the other members repeat if this is their primary. */
+    void saveUsers(Runnable work, Role role) {
         work.run();
-        settings.readFiles();
-        settings.matchFiles(before);
-        if (savesSharedUsers && !settings.document().equals(SettingsDocument.EMPTY)) {
+        if (role == Role.PRIMARY && !settings.document().equals(SettingsDocument.EMPTY)) {
             settings.advance(settings.document().saved());
         }
     }
 
-    /** Takes the document of the primary, and repeats an ACL SAVE of that node. {@code kept} is not applied. */
-    void receive(SettingsDocument next, Set<Setting> kept) {
-        if (settings.receive(next, kept) && live.users().haveFile()) {
-            aclFile.followSave();
+    // ---- seeding
+
+    /** Starts to share all users and shareable directives as this node has them. */
+    void turnOn() {
+        settings.advance(settings.document().detached());
+        settings.share(true);
+        seed(Setting.Kind.DIRECTIVE);
+        seed(Setting.Kind.USER);
+    }
+
+    /**
+     * The settings of a kind that the document should have but lacks. That includes a former replication user, and the
+     * current value of one that is listed, so that no old password returns when {@code masteruser} changes.
+     */
+    List<Setting> unseeded(Setting.Kind kind) {
+        SettingsDocument document = settings.document();
+        Set<Setting> candidates = new TreeSet<>(document.localUsers());
+        candidates.addAll(List.of(DEFAULT_USER, live.replicationUser()));
+        candidates.addAll(LiveSettings.DIRECTIVES);
+        if (kind == Setting.Kind.USER && !document.isComplete()) {
+            candidates.addAll(live.userNames());
+        }
+        return candidates.stream()
+                .filter(setting -> setting.kind() == kind && !settings.rescued.contains(setting))
+                .filter(setting -> live.isShareable(setting)
+                        ? !document.covers(setting)
+                        : setting.isUser()
+                                && document.value(setting) != null
+                                && !Objects.equals(document.value(setting), live.value(setting)))
+                .toList();
+    }
+
+    /** Whether {@link #seed} has anything to do. */
+    boolean needsSeed(Setting.Kind kind) {
+        return (kind == Setting.Kind.USER && !settings.document().isComplete())
+                || !unseeded(kind).isEmpty();
+    }
+
+    /** Adds the {@link #unseeded} settings with their live values. Returns false if they do not fit. */
+    boolean seed(Setting.Kind kind) {
+        if (!needsSeed(kind)) {
+            return true;
+        }
+        SettingsDocument next = settings.document().with(entries(unseeded(kind), 0));
+        if (!advance(kind == Setting.Kind.USER ? next.completed(live.replicationUser()) : next)) {
+            LOG.warn("only changes are shared, because all users exceed max_bytes={}", SharedDocument.MAX_LENGTH);
+            return false;
+        }
+        return true;
+    }
+
+    /** Records a replication user that only the files define, which the other members would otherwise delete. */
+    void keepReplicationUser() {
+        SettingsDocument document = settings.document();
+        Setting user = live.replicationUser();
+        if (document.isComplete() && document.covers(user) && document.value(user) == null) {
+            advance(document.with(Map.of()).completed(user));
         }
     }
 
-    /** Returns directives to the value in each node's files, and users to that in the primary's. Returns their number. */
-    int reset(Predicate<Setting> selected) {
-        settings.readFiles();
-        SettingsDocument document = settings.document();
-        List<Setting> removed = new ArrayList<>();
-        Map<Setting, Entry> imported = new HashMap<>();
-        for (Setting setting : settings.known().stream()
-                .filter(selected)
-                .filter(document::covers)
-                .toList()) {
-            String value = settings.files.value(setting);
-            if (setting.equals(SettingsDocument.DEFAULT_USER) && UserRules.opens(value, live.value(setting))) {
-                throw new CommandException("ERR This node's files have no password for the default user. Nothing was"
-                        + " reset. Add one to the files, or run ACL SETUSER default nopass to remove the password");
-            }
-            Entry configured = new Entry(0, value, value);
-            if (!setting.isUser() || !document.isComplete()) {
-                removed.add(setting);
-            } else if (settings.isRecorded(setting) && !configured.equals(document.entry(setting))) {
-                imported.put(setting, configured);
+    // ---- the primary's document
+
+    /**
+     * Takes the document of the primary, and repeats an ACL SAVE that this node has not seen. {@code kept} is not applied.
+     *
+     * @return the names of the users that have lost a way to log in
+     */
+    List<String> receive(SettingsDocument next, Set<Setting> kept) {
+        SettingsDocument before = settings.document();
+        if (next.isTurnedOff()) {
+            settings.turnOff(next.entry(SHARING).revision());
+            return List.of();
+        }
+        if (next.equals(before) && settings.isSharing()) {
+            return List.of();
+        }
+        Map<Setting, String> users = live.values(Setting.Kind.USER);
+        settings.adopt(next, kept);
+        if (next.aclSave() != 0
+                && next.aclSave() != before.aclSave()
+                && live.users().haveFile()) {
+            try {
+                live.users().save();
+            } catch (AclException e) {
+                LOG.warn(
+                        "cannot repeat the primary's ACL SAVE; the shared users stay in effect reason=\"{}\"",
+                        e.reason());
             }
         }
-        int count = removed.size() + imported.size();
-        if (count > 0) {
-            if (!advance(document.with(imported).without(removed).fromFiles())) {
-                throw tooLarge();
-            }
-            LOG.info("shared settings were reset count={}", count);
-        }
-        return count;
+        return users.keySet().stream()
+                .filter(user -> UserRules.revokes(users.get(user), live.value(user)))
+                .map(Setting::name)
+                .toList();
     }
 
     private boolean advance(SettingsDocument next) {
-        SettingsDocument now = settings.document();
-        int length = SettingsText.encode(next, null).length();
+        int length = SettingsText.encode(next).length();
         boolean takesReserve = length > SharedDocument.MAX_LENGTH - RESERVED_BYTES
-                && length > SettingsText.encode(now, null).length()
+                && length > SettingsText.encode(settings.document()).length()
                 && next.entries().entrySet().stream().anyMatch(each -> needsSpace(each.getKey(), each.getValue()));
         if (length > SharedDocument.MAX_LENGTH || takesReserve) {
             return false;
@@ -191,14 +297,9 @@ final class SettingsEditor {
 
     /** Whether an entry creates a user, or changes one without disabling it. */
     private boolean needsSpace(Setting setting, Entry entry) {
-        String before = settings.document().entry(setting).value();
+        String before = settings.document().value(setting);
         return setting.isUser()
                 && !Objects.equals(before, entry.value())
                 && (before == null || UserRules.isEnabled(entry.value()));
-    }
-
-    private static CommandException tooLarge() {
-        return new CommandException("ERR The shared settings would exceed " + SharedDocument.MAX_LENGTH
-                + " bytes. Delete users, and run ACL SAVE if there is an aclfile");
     }
 }

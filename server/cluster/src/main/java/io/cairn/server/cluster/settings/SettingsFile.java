@@ -1,18 +1,14 @@
 package io.cairn.server.cluster.settings;
 
 import io.cairn.server.config.GroupDirectives;
-import io.cairn.server.settings.Setting;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The contents of the file {@code group-settings} in the data directory, in a format of {@link SettingsText}.
  *
  * <p><i>Immutable.</i>
  *
- * @param baselines null in a file that was restored from a backup
- * @param isFormat1 whether release 1.3 wrote it, which did not read the node's files again when a setting changed
+ * @param isLegacy whether a node of release 1.5 or earlier wrote it. Such a file does not say whether the group still shares
  */
-record SettingsFile(SettingsDocument document, @Nullable Map<Setting, FileBaseline> baselines, boolean isFormat1) {
+record SettingsFile(SettingsDocument document, boolean isLegacy) {
     static final String NAME = GroupDirectives.SETTINGS_FILE;
 }

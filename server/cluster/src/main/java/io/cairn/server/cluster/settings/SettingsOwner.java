@@ -15,11 +15,20 @@ public interface SettingsOwner extends SettingChanges {
     /** The settings, of which other classes may use only the accessors. */
     SharedSettings settings();
 
-    /** Reads the node's files again, and returns the source of each value. */
-    List<SettingSources.Source> sources();
+    /**
+     * Reads the node's files again, and compares them with the shared settings.
+     *
+     * @throws io.cairn.server.command.CommandException if a file is unreadable or invalid
+     */
+    List<FileDifference> differences();
 
-    /** Returns settings to their configured values, and returns their number. */
+    /** Gives shared settings the values in this node's files, and returns how many have changed. */
     int reset(Session client, Predicate<Setting> selected);
+
+    /** Runs GROUP CREATE, which seeds the settings of the new group. */
+    default void createGroup(Runnable work) {
+        work.run();
+    }
 
     @Override
     default boolean waitsForDisk() {

@@ -1,5 +1,7 @@
 package io.cairn.server.cluster.settings;
 
+import static io.cairn.server.cluster.settings.SettingsDocument.SHARING;
+
 import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.platform.threads.PeriodicTask;
@@ -7,17 +9,24 @@ import io.cairn.replication.Replication;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.quorum.Epoch;
 import io.cairn.replication.quorum.Leader;
+import io.cairn.replication.replica.LinkState;
+import io.cairn.replication.replica.ReplicaLink;
+import io.cairn.server.cluster.settings.SettingsEditor.Role;
 import io.cairn.server.command.CommandException;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import java.io.IOException;
 import java.util.Collection;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +36,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A primary applies a change, stores it, and holds the reply until the next byte of its WAL is committed. If it cannot
  * store or commit, it replies at once, because the change may be the remedy, and reports the {@link #obstacle} until the
- * change has been replicated. A change on a replica stays local.
+ * change has been replicated. A replica refuses to change a shared user. A directive that is set there lasts until the node
+ * restarts or leads, or until the primary changes it.
+ *
+ * <p>Every member accepts a document, and shares from then on. One that follows a primary without receiving any records
+ * that its group does not share. While a node does not share, a {@link DetachedSettings} runs its commands.
  *
  * <p>The monitor is held during syncs, so event loops and the bus thread never take it.
  *
@@ -44,35 +57,55 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     private final CommittedOffset committed;
     private final SharingMembers members;
     private final SettingsEditor editor;
+    private final DetachedSettings detached;
+    private final Consumer<List<String>> received;
     private final PeriodicTask retries;
+    private final Set<Setting> unshared = new TreeSet<>(); // the directives that were set while this node was a replica
     private final Set<Setting> deferred = new ConcurrentSkipListSet<>(); // changed while this node is a candidate
     private volatile boolean isTooLarge; // whether the changes that have had to wait do not fit
-    private boolean isNewMember; // it has started outside the group, and has not been a replica in it
     private long oversizedRevision = -1; // at which the users did not fit into a complete document
     private volatile long unconfirmedOffset; // whose commit confirms the last change, or 0
     private volatile boolean cannotStore;
 
-    /** Registers with replication, which must not have started. */
+    /**
+     * Registers with replication, which must not have started.
+     *
+     * @param received is called after each document from the primary, with the users that have lost a way to log in
+     */
     public SettingsReplication(
-            SharedSettings settings, Engine engine, Replication replication, SharingMembers members) {
+            SharedSettings settings,
+            Engine engine,
+            Replication replication,
+            SharingMembers members,
+            Consumer<List<String>> received) {
+        this.received = received;
         this.settings = settings;
         this.engine = engine;
         this.replication = replication;
         this.committed = engine.context().committed();
         this.members = members;
-        isNewMember = !members.hasJoined();
+        if (!members.hasJoined()) {
+            settings.detach();
+        } else if (settings.isSharing()) {
+            settings.share(true);
+        } else {
+            settings.turnOff(settings.document().entry(SHARING).revision());
+        }
+        detached = new DetachedSettings(settings);
         editor = new SettingsEditor(settings);
         retries = engine.context().scheduler().task("group-settings", RETRY_MILLIS, this::retry);
         replication.feeds().messages().share(this);
         engine.janitor().scrubber().include(SettingsFile.NAME, this::scrub);
     }
 
-    /** Starts to share the changes that have had to wait. */
-    public void start() {
+    /** Reports the files that differ, and starts to share the changes that have had to wait. */
+    public synchronized void start() {
+        forgetIfDetached();
+        settings.logDifferences();
         retries.start();
     }
 
-    /** Makes a new primary share its edits without delay. It does not block. */
+    /** Makes a new primary return to the shared values without delay. It does not block. */
     public void primaryChanged() {
         retries.wake();
     }
@@ -91,74 +124,146 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     }
 
     @Override
+    public void checkUser(String name, Supplier<@Nullable String> rules) {
+        editor.checkUser(Setting.user(name), rules, role(leadingEpoch()));
+    }
+
+    @Override
+    public void checkPassword(String password) {
+        editor.checkPassword(password, role(leadingEpoch()));
+    }
+
+    @Override
     public void change(Session client, List<Setting> named, Runnable work) {
-        List<Setting> affected = editor.affectedBy(named);
-        if (affected.isEmpty()) {
+        if (named.contains(SHARING) && members.hasJoined()) {
+            if (named.size() > 1) {
+                throw new CommandException("ERR " + SHARING.name() + " must be set by a command of its own");
+            }
+            changeSharing(client, work);
+        } else if (editor.affectedBy(named).isEmpty()) {
             work.run(); // without the monitor, so that a hung disk does not block min-replicas-to-ack
-            return;
+        } else {
+            run(client, () -> detached.change(client, named, work), role -> {
+                List<Setting> affected = editor.affectedBy(named);
+                editor.change(affected, work, role);
+                return affected;
+            });
         }
-        run(client, isPrimary -> {
-            editor.change(affected, work, isPrimary);
-            return affected;
-        });
+    }
+
+    private synchronized void changeSharing(Session client, Runnable work) {
+        retry();
+        Epoch epoch = requireLeading("change " + SHARING.name());
+        work.run();
+        if (!settings.configuration.isYes(GroupDirectives.SHARE_SETTINGS)) {
+            settings.turnOff(settings.document().nextRevision());
+            forgetIfDetached();
+        } else if (!settings.isSharing()) {
+            editor.turnOn();
+        }
+        replicate(client, epoch);
     }
 
     @Override
     public void loadUsers(Session client, Runnable work) {
-        run(client, editor::loadUsers);
+        run(client, () -> detached.loadUsers(client, work), editor::loadUsers);
     }
 
     /** Only ACL SAVE waits for the other members, because they do not repeat a CONFIG REWRITE. */
     @Override
     public synchronized void save(Session client, boolean savesUsers, Runnable work) {
-        if (savesUsers && settings.live.users().haveFile()) {
-            run(client, isPrimary -> {
-                editor.save(work, isPrimary);
+        if (!settings.isSharing()) {
+            detached.save(client, savesUsers, work);
+        } else if (savesUsers && settings.live.users().haveFile()) {
+            run(client, work, role -> {
+                editor.saveUsers(work, role);
                 return List.of();
             });
         } else {
-            editor.save(work, savesUsers && leadingEpoch() != null);
-            store();
+            work.run();
         }
     }
 
     @Override
     public synchronized int reset(Session client, Predicate<Setting> selected) {
-        Epoch epoch = leadingEpoch();
-        if (epoch == null) {
-            throw new CommandException("ERR Only the primary of the group can reset shared settings");
+        retry();
+        int count;
+        if (settings.isSharing()) {
+            Epoch epoch = requireLeading("reset shared settings");
+            count = editor.reset(selected);
+            replicate(client, epoch);
+        } else {
+            count = detached.reset(client, selected);
         }
-        int count = editor.reset(selected);
-        replicate(client, epoch);
+        if (selected.test(SHARING)
+                && differences().stream().anyMatch(each -> each.setting().equals(SHARING))) {
+            String other = settings.isSharing() ? "no" : "yes";
+            changeSharing(client, () -> settings.configuration.note(GroupDirectives.SHARE_SETTINGS, other));
+            count++;
+        }
         return count;
     }
 
     @Override
-    public synchronized List<SettingSources.Source> sources() {
-        settings.readFiles();
-        return new SettingSources(settings).all();
+    public synchronized List<FileDifference> differences() {
+        return detached.differences();
+    }
+
+    /** The settings are stored first, so that no crash leaves a group that has lost the decision to share. */
+    @Override
+    public void createGroup(Runnable work) {
+        try {
+            seedNewGroup();
+            work.run();
+        } catch (RuntimeException e) {
+            undoSeeding();
+            throw e;
+        }
+    }
+
+    private synchronized void seedNewGroup() {
+        if (settings.configuration.isYes(GroupDirectives.SHARE_SETTINGS)) {
+            editor.turnOn();
+        } else {
+            settings.turnOff(0);
+        }
+        if (!store()) {
+            throw new CommandException("ERR cannot store the settings of the group; see the server log");
+        }
+    }
+
+    private synchronized void undoSeeding() {
+        if (!members.hasJoined()) {
+            settings.detach();
+            forgetIfDetached();
+            store();
+        }
     }
 
     /** A command, which returns the settings that it has changed. */
     private interface Work {
-        Collection<Setting> run(boolean isPrimary);
+        Collection<Setting> run(Role role);
     }
 
-    private synchronized void run(Session client, Work work) {
+    /** Runs a command, or its form {@code withoutSharing}. */
+    private synchronized void run(Session client, Runnable withoutSharing, Work work) {
+        if (!settings.isSharing()) {
+            withoutSharing.run();
+            return;
+        }
         retry(); // so that the command follows the changes that have had to wait
         Epoch epoch = leadingEpoch();
         boolean isRetired = client.isClosing();
-        Collection<Setting> changed = work.run(epoch != null);
+        Collection<Setting> changed = work.run(role(epoch));
         if (epoch != null) {
             replicate(client, epoch);
             return;
         }
-        if (!isReplica()) {
-            deferred.addAll(changed);
-        } else if (isRetired) {
+        deferred.addAll(changed);
+        forgetIfReplica();
+        if (isReplica() && isRetired) {
             client.wire().kill(); // it has sent the command to a primary, so a reply would promise too much
         }
-        store();
     }
 
     private void replicate(Session client, Epoch epoch) {
@@ -181,58 +286,69 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
             unconfirmedOffset = 0;
         }
         forgetIfReplica();
-        boolean isPrimary = leadingEpoch() != null;
-        // Without a quorum this may be a former primary, whose document its successor is about to replace.
-        boolean leads = isPrimary && canCommit();
-        long revision = settings.document().nextRevision();
-        if (leads || (isPrimary && isNewMember)) {
-            completeIfDue();
+        if (isUndecided() && members.hasJoined() && hasPassedHandshake()) {
+            settings.turnOff(0);
+            LOG.info("this node has joined a group that does not share its settings");
         }
-        if (leads) {
-            shareWaiting();
+        if (!isReplica()) {
+            unshared.removeAll(deferred);
+            settings.apply(unshared);
+            unshared.clear();
         }
-        boolean hasNews = leads && (cannotStore || settings.document().nextRevision() != revision);
+        boolean leads = leads();
+        long revision = settings.document().revision();
+        if (leads && settings.isSharing()) {
+            isTooLarge = !editor.share(deferred);
+            if (!isTooLarge) {
+                deferred.clear();
+            }
+            seedIfAgreed();
+        }
+        boolean hasNews = leads && (cannotStore || settings.document().revision() != revision);
         if (store() && hasNews) {
             unconfirmedOffset = replication.replicateDocument();
         }
         return false;
     }
 
-    private void shareWaiting() {
-        Set<Setting> waiting = new TreeSet<>(deferred);
-        waiting.addAll(editor.unsharedEdits());
-        isTooLarge = !editor.share(waiting);
-        if (!isTooLarge) {
-            deferred.clear();
+    /** A primary sends its document before it answers PSYNC. */
+    private boolean hasPassedHandshake() {
+        ReplicaLink link = replication.link();
+        return link != null
+                && EnumSet.of(LinkState.TRANSFER, LinkState.INSTALL, LinkState.CONNECTED)
+                        .contains(link.state());
+    }
+
+    /** An existing group adds what its document lacks only once that changes nothing on any member. */
+    private void seedIfAgreed() {
+        editor.keepReplicationUser();
+        if (editor.needsSeed(Setting.Kind.DIRECTIVE) && members.allShare() && members.haveEqualDirectives()) {
+            editor.seed(Setting.Kind.DIRECTIVE);
+        }
+        long revision = settings.document().revision();
+        if (revision != oversizedRevision
+                && editor.needsSeed(Setting.Kind.USER)
+                && members.allShare()
+                && members.haveEqualUsers()
+                && !editor.seed(Setting.Kind.USER)) {
+            oversizedRevision = revision;
         }
     }
 
-    /** A new group takes the users of its primary. An upgraded one waits until that would change nobody's access. */
-    private void completeIfDue() {
-        long revision = settings.document().revisions().latest();
-        if (editor.isComplete() || revision == oversizedRevision || !members.isPrimary()) {
-            return;
-        }
-        if (settings.document().isComplete() || (members.allShare() && (isNewMember || members.haveEqualUsers()))) {
-            if (editor.complete()) {
-                LOG.info("the shared settings now list all users");
-            } else {
-                if (oversizedRevision < 0) {
-                    LOG.warn(
-                            "only the changes of users are shared, because all of them exceed max_bytes={}",
-                            MAX_LENGTH);
-                }
-                oversizedRevision = revision;
-            }
-        }
-    }
-
-    /** What a former primary has not shared is a local change, like any other on a replica. */
+    /** What a former primary has not shared is undone for users, and is a local change for directives. */
     private void forgetIfReplica() {
-        if (isReplica()) {
+        if (isReplica() || !settings.isSharing()) {
+            settings.apply(deferred.stream().filter(Setting::isUser).toList());
+            deferred.stream().filter(setting -> !setting.isUser()).forEach(unshared::add);
             deferred.clear();
             isTooLarge = false;
-            isNewMember &= !members.hasJoined(); // the group is older than this member, whose users may be outdated
+        }
+    }
+
+    private void forgetIfDetached() {
+        if (!settings.isSharing()) {
+            unshared.clear();
+            detached.forgetIfSaved();
         }
     }
 
@@ -254,6 +370,35 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     }
 
     // ---- the role
+
+    private boolean isUndecided() {
+        return !settings.isSharing() && !settings.document().isTurnedOff();
+    }
+
+    /** Whether this node shares, or has yet to learn whether its group does. It does not block. */
+    boolean isSharingOrUndecided() {
+        return settings.isSharing() || isUndecided();
+    }
+
+    /**
+     * Whether this node leads with a quorum. Without one it may be a former primary, whose document its successor is about to
+     * replace. It does not block.
+     */
+    public boolean leads() {
+        return leadingEpoch() != null && canCommit();
+    }
+
+    private Role role(@Nullable Epoch leading) {
+        return leading != null ? Role.PRIMARY : isReplica() ? Role.REPLICA : Role.CANDIDATE;
+    }
+
+    private Epoch requireLeading(String action) {
+        Epoch epoch = leadingEpoch();
+        if (epoch == null) {
+            throw new CommandException("ERR Only the primary of the group can " + action);
+        }
+        return epoch;
+    }
 
     private boolean isReplica() {
         return replication.leader().status().phase() == Leader.Phase.STOPPED;
@@ -287,7 +432,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
 
     @Override
     public @Nullable String text() {
-        return settings.storedText();
+        return settings.memberText();
     }
 
     @Override
@@ -312,8 +457,10 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
             throw new IOException("the primary has sent invalid settings: " + e.getMessage(), e);
         }
         forgetIfReplica();
-        editor.receive(next, deferred);
-        if (!store() && !text.equals(settings.storedText())) {
+        List<String> revoked = editor.receive(next, deferred);
+        forgetIfDetached();
+        received.accept(revoked);
+        if (!store() && !settings.isStored()) {
             throw new IOException("cannot store the shared settings");
         }
     }

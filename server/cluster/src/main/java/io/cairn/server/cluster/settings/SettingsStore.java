@@ -12,18 +12,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and atomically replaces this node's {@link SettingsFile}, and publishes the document that it holds.
+ * Reads and atomically replaces this node's {@link SettingsFile}.
  *
- * <p><i>Guarded by the owner of the {@link SharedSettings}</i>, except for the two texts.
+ * <p><i>Guarded by the owner of the {@link SharedSettings}.</i>
  */
 final class SettingsStore {
     private final Path path;
     private @Nullable SettingsFile stored;
-    private volatile @Nullable String memberText;
 
-    SettingsStore(Path path) throws IOException {
+    /** @param isRead false if there is no file, or one that is to be ignored */
+    SettingsStore(Path path, boolean isRead) throws IOException {
         this.path = path;
-        publish(read(path));
+        stored = isRead ? read(path) : null;
     }
 
     /** What the file holds, or null if there is none. */
@@ -32,25 +32,19 @@ final class SettingsStore {
         return stored;
     }
 
-    /** The stored document as the members exchange it and a restore writes it, or null. */
-    @Nullable
-    String memberText() {
-        return memberText;
-    }
-
-    /** Writes and syncs the file unless it has these contents. */
-    void write(SettingsFile next) throws IOException {
-        if (!next.equals(stored)) {
-            PrivateFile.replace(
-                    path, SettingsText.encode(next.document(), next.baselines()).getBytes(StandardCharsets.US_ASCII));
-            publish(next);
+    /** Writes and syncs the file unless it has this document. An empty one deletes the file. */
+    void write(SettingsDocument document) throws IOException {
+        SettingsFile next = document.equals(SettingsDocument.EMPTY) ? null : new SettingsFile(document, false);
+        if (Objects.equals(next, stored)) {
+            return;
         }
-    }
-
-    void delete() throws IOException {
-        Files.deleteIfExists(path);
-        LocalFiles.sync(Objects.requireNonNull(path.getParent()));
-        publish(null);
+        if (next == null) {
+            Files.deleteIfExists(path);
+            LocalFiles.sync(Objects.requireNonNull(path.getParent()));
+        } else {
+            PrivateFile.replace(path, SettingsText.encode(document).getBytes(StandardCharsets.US_ASCII));
+        }
+        stored = next;
     }
 
     /** Whether the file, if there must be one, passes its checksum. Otherwise the next write replaces it. */
@@ -60,11 +54,6 @@ final class SettingsStore {
         }
         stored = null;
         return false;
-    }
-
-    private void publish(@Nullable SettingsFile file) {
-        stored = file;
-        memberText = file == null ? null : SettingsText.encode(file.document(), null);
     }
 
     /** Reads the file, or returns null if there is none. */

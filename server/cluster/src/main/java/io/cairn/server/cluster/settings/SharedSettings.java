@@ -1,9 +1,12 @@
 package io.cairn.server.cluster.settings;
 
+import static io.cairn.server.cluster.settings.SettingsDocument.DEFAULT_USER;
+import static io.cairn.server.cluster.settings.SettingsDocument.EMPTY;
+import static io.cairn.server.cluster.settings.SettingsDocument.SHARING;
+
 import io.cairn.server.acl.Users;
-import io.cairn.server.cluster.settings.SettingsDocument.Entry;
-import io.cairn.server.cluster.settings.SettingsDocument.Revisions;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.settings.Setting;
@@ -13,21 +16,24 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the shared settings. The shared value of a setting is in effect, unless the node's files have an
- * edit that is newer and undoes no shared change; see {@link FileBaselines}.
+ * This node's copy of the shared settings. A value in its document is in effect, whatever the node's files say. The only
+ * exceptions are the replication user, and the settings that {@code group-rescue} names for one run.
+ *
+ * <p>The node <i>shares</i> if it has a document that is not {@linkplain SettingsDocument#isTurnedOff turned off}. A member
+ * of an earlier release has no such record, so it shares only if {@code group-share-settings} is explicitly on.
  *
  * <p>Life cycle: {@link #open} applies the directives before the engine reads them, and {@link #applyTo} the users. Then a
- * {@link SettingsReplication} owns it, or a {@link DetachedSettings} if sharing is off. They change it through a
+ * {@link SettingsReplication} owns it, or outside a group a {@link DetachedSettings}. They change it through a
  * {@link SettingsEditor}.
  *
  * <p>Any thread may call the accessors, which never block.
@@ -36,331 +42,313 @@ import org.slf4j.LoggerFactory;
  */
 public final class SharedSettings {
     private static final Logger LOG = LoggerFactory.getLogger(SharedSettings.class);
+    private static final int MAX_NAMED = 10;
 
+    final Configuration configuration;
     final LiveSettings live;
-    final ConfiguredSettings files;
-    final FileBaselines baselines;
 
-    /** The settings whose edited value this node uses, and has yet to share as the primary. */
-    final Set<Setting> edited = new ConcurrentSkipListSet<>();
-
-    /** The users whose unsaved changes were all made since this node last became the primary. */
-    private final Set<Setting> changedHere = new TreeSet<>();
+    /** The settings that this node takes from its files until it changes them as the primary. */
+    final Set<Setting> rescued = new ConcurrentSkipListSet<>();
 
     private final SettingsStore store;
-    private final boolean isDetached;
-    private volatile @Nullable SettingsDocument document;
-    private boolean isDirty;
+    private volatile ConfiguredSettings files; // as they were last read
+    private volatile SettingsDocument document;
+    private volatile boolean isSharing;
+    private volatile @Nullable String memberText;
+    private volatile @Nullable String archiveText;
+    private boolean isDirty = true;
 
-    private SharedSettings(Configuration configuration, Path path, boolean isDetached) throws IOException {
-        this.isDetached = isDetached;
+    private SharedSettings(Configuration configuration, SettingsStore store) {
+        this.configuration = configuration;
+        this.store = store;
         live = new LiveSettings(configuration);
-        files = new ConfiguredSettings(configuration);
-        store = new SettingsStore(path);
+        files = ConfiguredSettings.of(configuration);
         SettingsFile file = store.stored();
-        document = file == null ? null : file.document();
-        baselines = new FileBaselines(
-                files, file == null ? Map.of() : Objects.requireNonNullElse(file.baselines(), Map.of()));
-        isDirty = file != null;
-        start(Setting.Kind.DIRECTIVE);
+        document = file == null ? EMPTY : file.document();
+        isSharing = configuration.isYes(GroupDirectives.ENABLED)
+                && !document.isTurnedOff()
+                && ((file != null && !file.isLegacy()) || isTurnedOnExplicitly(configuration));
+        if (!isSharing) {
+            document = document.isTurnedOff()
+                    ? document.detached().turnedOff(document.entry(SHARING).revision())
+                    : document.detached();
+        }
+        takeRescued();
+        publish();
+        apply(known(Setting.Kind.DIRECTIVE));
     }
 
-    /** Reads the stored settings and applies their directives. It writes nothing. Returns null if the node uses none. */
+    /** Reads the stored settings and applies their directives. It writes nothing. Returns null if the node needs none. */
     public static @Nullable SharedSettings open(Configuration configuration) throws IOException {
         Path path = Path.of(configuration.text(Directives.DIR)).toAbsolutePath().resolve(SettingsFile.NAME);
-        if (configuration.isYes(GroupDirectives.ENABLED) && configuration.isYes(GroupDirectives.SHARE_SETTINGS)) {
-            return new SharedSettings(configuration, path, false);
-        }
-        if (!Files.exists(path)) {
-            return null;
-        }
-        if (SettingsStore.hasFormat1(path)) { // release 1.3 left it behind, so it may have missed any number of changes
+        boolean isUsed = Files.exists(path);
+        // Release 1.3 left its file behind, so it may have missed any number of changes.
+        if (isUsed && !isTurnedOnExplicitly(configuration) && SettingsStore.hasFormat1(path)) {
             LOG.warn("ignoring the shared settings and users, because group-share-settings is off file={}", path);
-            return null;
+            isUsed = false;
         }
-        return new SharedSettings(configuration, path, true);
+        return isUsed || configuration.isYes(GroupDirectives.ENABLED)
+                ? new SharedSettings(configuration, new SettingsStore(path, isUsed))
+                : null;
+    }
+
+    private static boolean isTurnedOnExplicitly(Configuration configuration) {
+        return configuration.isYes(GroupDirectives.ENABLED)
+                && configuration.isYes(GroupDirectives.SHARE_SETTINGS)
+                && configuration.origin(GroupDirectives.SHARE_SETTINGS) != null;
+    }
+
+    /** The directive is cleared, so that CONFIG REWRITE does not extend it to later runs. */
+    private void takeRescued() {
+        for (String name : configuration.text(GroupDirectives.RESCUE).split(" ", -1)) {
+            Directive directive = configuration.find(name);
+            if (directive != null && directive.shared()) {
+                rescued.add(Setting.directive(directive.name()));
+            } else if (!name.isEmpty()) {
+                rescued.add(Directives.REQUIREPASS.equals(directive) ? DEFAULT_USER : Setting.user(name));
+            }
+        }
+        configuration.note(GroupDirectives.RESCUE, "");
     }
 
     /** Applies the shared users to the configured ones. Call it before clients can log in. */
     public void applyTo(Users users) {
         live.users(users);
-        files.users(users.initial());
-        checkRepairedFile();
-        start(Setting.Kind.USER);
+        files = files.with(users.initial());
+        apply(known(Setting.Kind.USER));
     }
 
-    private void start(Setting.Kind kind) {
-        SettingsFile file = store.stored();
-        List<Setting> applied = new ArrayList<>();
-        for (Setting setting :
-                known().stream().filter(each -> each.kind() == kind).toList()) {
-            if (file == null || !document().covers(setting)) {
-                baselines.accept(setting);
-                continue;
-            }
-            FileState state = isShareable(setting) ? stateAtStartup(setting, file) : FileState.STALE;
-            if (isShareable(setting)) {
-                baselines.mark(setting, state);
-            }
-            if (state == FileState.EDITED) {
-                LOG.info("the configuration was edited and overrides a shared setting setting=\"{}\"", setting);
-                edited.add(setting);
-            }
-            if (state != FileState.LOCAL) {
-                applied.add(setting);
-            }
-        }
-        apply(applied);
-    }
-
-    private FileState stateAtStartup(Setting setting, SettingsFile file) {
-        if (file.baselines() == null) {
-            baselines.accept(setting);
-            return firstState(setting);
-        }
-        FileState state = state(setting);
-        boolean mayBeOlder = file.isFormat1() && setting.isUser() && UserRules.isEnabled(files.value(setting));
-        return state == FileState.EDITED && mayBeOlder ? FileState.CONFLICT : state;
-    }
-
-    /** The state of files that have never been compared with the shared value. */
-    private FileState firstState(Setting setting) {
-        Entry entry = document().entry(setting);
-        return baselines.matches(setting, entry.value()) || baselines.matches(setting, entry.saved())
-                ? FileState.STALE
-                : FileState.UNKNOWN;
-    }
-
-    /** A user that has become the replication user since it was shared is still created, but never changed. */
-    private void apply(Collection<Setting> settings) {
+    /**
+     * Gives settings their shared values. The replication user is only created, if it has been shared before. A seeded
+     * directive that this node does not share, such as one of a later release, is skipped.
+     */
+    void apply(Collection<Setting> settings) {
         live.apply(
                 settings.stream()
-                        .filter(each -> !each.isUser() || isShareable(each) || live.value(each) == null)
+                        .filter(each -> document.covers(each) && !each.equals(SHARING) && !rescued.contains(each))
+                        .filter(each -> isShareable(each)
+                                || (each.isUser()
+                                        ? live.value(each) == null
+                                        : document.entry(each).revision() > 0))
                         .toList(),
-                this::valueToApply);
-    }
-
-    private @Nullable String valueToApply(Setting setting) {
-        if (!document().covers(setting)) {
-            return files.value(setting);
-        }
-        String shared = document().entry(setting).value();
-        return edited.contains(setting) ? baselines.fileValue(setting, shared) : shared;
+                document::value);
     }
 
     // ---- accessors
 
-    /** Whether sharing is off, so that these settings are left from a group or were restored from its backup. */
-    public boolean isDetached() {
-        return isDetached;
+    /** Whether this node exchanges its settings with a group. */
+    public boolean isSharing() {
+        return isSharing;
     }
 
     /** The settings that are in effect, which may not be stored yet. */
     SettingsDocument document() {
-        return Objects.requireNonNullElse(document, SettingsDocument.EMPTY);
+        return document;
     }
 
-    /** The document as of the last {@link #store}, or null if there has never been one. */
+    /** What the other members receive as of the last {@link #store}, or null if they keep what they have. */
     @Nullable
-    String storedText() {
-        return store.memberText();
+    String memberText() {
+        return memberText;
     }
 
-    /** The same for a backup, as the contents of the file that a restore creates. */
+    /** The contents of the file that a restore creates, or null. */
     public @Nullable String archiveText() {
-        return store.memberText();
+        return archiveText;
     }
 
     /**
      * Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. Any other
-     * replication user comes from the files if they define it, because its entry has not followed their edits.
+     * replication user comes from the files if they define it.
      */
     boolean isShareable(Setting setting) {
-        boolean needsEntry = setting.equals(SettingsDocument.DEFAULT_USER) || files.value(setting) == null;
-        return live.isShareable(setting) || (isDetached && needsEntry && isListedUser(setting));
+        return live.isShareable(setting)
+                || (!isSharing
+                        && isListedUser(setting)
+                        && (setting.equals(DEFAULT_USER) || files.value(setting) == null));
     }
 
     /** Whether a change of the setting on the primary goes into the document. */
     boolean isRecorded(Setting setting) {
-        return live.isShareable(setting) || isListedUser(setting);
+        return isListedUser(setting) || (live.isShareable(setting) && (isSharing || document.covers(setting)));
     }
 
     private boolean isListedUser(Setting setting) {
-        return setting.isUser() && !document().entry(setting).isEmpty();
+        return setting.isUser() && document.value(setting) != null;
     }
 
     /** Whether the document decides on a setting on this node. */
     boolean isShared(Setting setting) {
-        return document().covers(setting) && isShareable(setting);
+        return document.covers(setting) && isShareable(setting) && !rescued.contains(setting);
+    }
+
+    /** Whether the group decides who may log in under this name. */
+    public boolean sharesUser(String name) {
+        return isSharing && isShared(Setting.user(name));
+    }
+
+    /** The settings that commands have changed. A deleted user is among them while this node's files define it. */
+    List<Setting> changed() {
+        SettingsDocument now = document;
+        Set<Setting> changed = new TreeSet<>(now.entries().keySet());
+        changed.removeIf(setting -> now.entry(setting).revision() == 0);
+        files.values().keySet().stream()
+                .filter(setting -> isShared(setting) && now.value(setting) == null)
+                .forEach(changed::add);
+        return List.copyOf(changed);
+    }
+
+    /** The first few names, in a form that is safe in INFO, errors and the log. */
+    static String names(Collection<Setting> settings) {
+        return settings.stream()
+                .limit(MAX_NAMED)
+                .map(setting -> setting.name().replaceAll("[^\\w.@-]", "?"))
+                .collect(Collectors.joining(" "));
     }
 
     // ---- the files
 
-    /** The settings that the document, the files or the server have, or that the files have had. */
+    /** The settings that the document, the files or the server have. */
     Set<Setting> known() {
-        Set<Setting> all = new TreeSet<>(document().entries().keySet());
+        Set<Setting> all = new TreeSet<>(document.entries().keySet());
         all.addAll(files.values().keySet());
-        all.addAll(baselines.settings());
         all.addAll(live.userNames());
         return all;
     }
 
-    /** How the files, as they were last read, relate to a shared setting. */
-    FileState state(Setting setting) {
-        return baselines.state(setting, document().entry(setting));
+    List<Setting> known(Setting.Kind kind) {
+        return known().stream().filter(setting -> setting.kind() == kind).toList();
     }
 
-    /** Reads the files again, and forgets the conflicts and the unshared edits of users that were reverted there. */
-    void readFiles() {
-        files.read(live.users());
-        checkRepairedFile();
-        for (Setting setting : List.copyOf(edited)) {
-            if (setting.isUser() && !baselines.isNewEdit(setting)) {
-                edited.remove(setting);
-                apply(List.of(setting));
-            }
-        }
-        for (Setting setting : baselines.conflicts()) {
-            baselines.mark(setting, isShared(setting) ? state(setting) : FileState.STALE);
-            isDirty = true;
-        }
+    /** See {@link ConfiguredSettings#read}. */
+    ConfiguredSettings readFiles() {
+        files = ConfiguredSettings.read(configuration, live.users());
+        return files;
     }
 
-    /** Makes a conflict of each edited login in a file that was invalid while users changed, because it may be older. */
-    void checkRepairedFile() {
-        if (!files.hasReadUsers() || !baselines.clearUnread()) {
-            return;
-        }
+    /** Compares the shared settings with the files as they were last read. */
+    public List<FileDifference> differences() {
+        List<FileDifference> found = new ArrayList<>();
         for (Setting setting : known()) {
-            boolean isLogin = setting.isUser() && UserRules.isEnabled(files.value(setting));
-            if (isLogin && isShared(setting) && !edited.contains(setting) && state(setting) == FileState.EDITED) {
-                baselines.mark(setting, FileState.CONFLICT);
+            String configured = files.value(setting);
+            String shared = setting.equals(SHARING) && isSharing ? "yes" : document.value(setting);
+            boolean isCompared = setting.equals(SHARING)
+                    ? configured != null && shared != null
+                    : document.covers(setting) && isShareable(setting);
+            if (isCompared && !Objects.equals(configured, shared)) {
+                FileDifference.Kind kind = configured == null
+                        ? FileDifference.Kind.ONLY_IN_GROUP
+                        : shared == null ? FileDifference.Kind.ONLY_IN_FILES : FileDifference.Kind.DIFFERENT;
+                found.add(new FileDifference(setting, kind, saveCommand(setting)));
             }
         }
-        isDirty = true;
+        return found;
     }
 
-    /** Updates the baselines after the server has saved or loaded its files, which had the given values before. */
-    void matchFiles(Map<Setting, String> before) {
-        for (Setting setting : known()) {
-            String value = live.value(setting);
-            boolean isInEffect = baselines.matches(setting, value);
-            boolean isWritten = !Objects.equals(before.get(setting), files.value(setting));
-            if ((isInEffect || isWritten) && !edited.contains(setting)) {
-                baselines.accept(setting);
-                boolean overrides = isShared(setting)
-                        && !Objects.equals(value, document().entry(setting).value());
-                if (isInEffect && overrides && !live.rejected.contains(setting)) {
-                    baselines.mark(setting, FileState.LOCAL);
-                }
-            }
+    private String saveCommand(Setting setting) {
+        if (setting.isUser() && live.users().haveFile()) {
+            return "ACL SAVE";
         }
-        isDirty = true;
+        return configuration.file() == null ? "" : "CONFIG REWRITE";
+    }
+
+    /** Logs the {@link #differences}, if there are any. */
+    void logDifferences() {
+        List<Setting> settings =
+                differences().stream().map(FileDifference::setting).toList();
+        if (!settings.isEmpty()) {
+            LOG.warn(
+                    "the settings of the group override this node's files; cairn status shows how to save or replace them"
+                            + " count={} names=\"{}\"",
+                    settings.size(),
+                    names(settings));
+        }
     }
 
     // ---- changes
 
-    /** Takes the document of the primary, without applying {@code kept}. Returns whether that node has saved its users since. */
-    boolean receive(SettingsDocument next, Set<Setting> kept) {
-        changedHere.clear();
-        SettingsDocument before = document;
-        if (next.equals(before)) {
-            return false;
-        }
-        readFiles();
-        adopt(next, kept, before == null);
-        long aclSave = next.revisions().aclSave();
-        return before != null && aclSave != 0 && aclSave != before.revisions().aclSave();
-    }
-
-    /** Replaces the document with this node's next revision. The files must just have been read. */
+    /** Replaces the document with one whose values are in effect already. */
     void advance(SettingsDocument next) {
-        changedHere.removeIf(user -> next.entry(user).isSaved());
-        next.entries().forEach((user, entry) -> {
-            if (!entry.isSaved() && document().entry(user).isSaved()) {
-                changedHere.add(user);
-            }
-        });
-        adopt(next, Set.of(), false);
-    }
-
-    /** Whether the saved line of a user may be a revoked login, which was removed by hand from a former primary's file. */
-    boolean maySavedLineBeRevoked(Setting user) {
-        Entry entry = document().entry(user);
-        return !entry.isSaved() && UserRules.isEnabled(entry.saved()) && !changedHere.contains(user);
-    }
-
-    private void adopt(SettingsDocument next, Set<Setting> kept, boolean isFirst) {
-        SettingsDocument before = document();
-        Set<Setting> changed = known();
-        changed.addAll(next.entries().keySet());
-        changed.removeIf(setting -> !hasChanged(setting, before, next));
         document = next;
         isDirty = true;
-        changed.forEach(setting -> rebase(setting, before, isFirst));
-        if (!files.hasReadUsers() && changed.stream().anyMatch(Setting::isUser)) {
-            baselines.markUnread();
-        }
-        changed.removeAll(kept);
+    }
+
+    /**
+     * Takes the document of the primary, without applying {@code kept}. A setting that is no longer shared returns to its
+     * value in the files.
+     */
+    void adopt(SettingsDocument next, Set<Setting> kept) {
+        SettingsDocument before = document;
+        Set<Setting> changed = known();
+        changed.addAll(next.entries().keySet());
+        changed.removeIf(setting -> kept.contains(setting)
+                || (isSharing
+                        && before.covers(setting) == next.covers(setting)
+                        && before.entry(setting).equals(next.entry(setting))));
+        advance(next);
+        share(true);
         apply(changed);
+        changed.removeIf(setting -> next.covers(setting) || !before.covers(setting));
+        changed.forEach(live.rejected::remove);
+        changed.removeIf(setting -> !isShareable(setting));
+        live.apply(changed, files::value);
     }
 
-    private boolean hasChanged(Setting setting, SettingsDocument before, SettingsDocument next) {
-        Entry old = before.entry(setting);
-        Entry now = next.entry(setting);
-        if (before.covers(setting) != next.covers(setting) || !Objects.equals(old.value(), now.value())) {
-            return true;
-        }
-        if (next.entries().containsKey(setting)) {
-            return old.revision() != now.revision();
-        }
-        // A user that is only in this node's files may have been created and deleted in revisions that it has missed.
-        Revisions revisions = next.revisions();
-        return next.covers(setting)
-                && revisions.latest() != before.nextRevision()
-                && revisions.files() != before.revisions().files()
-                && baselines.isNewEdit(setting);
+    /** Records whether the node's group shares its settings, which CONFIG GET then shows. */
+    void share(boolean isOn) {
+        isSharing = isOn;
+        isDirty = true;
+        configuration.note(GroupDirectives.SHARE_SETTINGS, isOn ? "yes" : "no");
     }
 
-    /** Updates the baseline of a setting that has changed. */
-    private void rebase(Setting setting, SettingsDocument before, boolean isFirst) {
-        Entry now = document().entry(setting);
-        boolean wasEdited = edited.remove(setting);
-        boolean isImported = !before.covers(setting) && now.revision() == 0;
-        if (!isShared(setting)) {
-            baselines.accept(setting);
-        } else if (wasEdited && Objects.equals(now.value(), live.value(setting))) {
-            baselines.shared(setting, now.value());
-        } else if ((isFirst || isImported) && !baselines.isNewEdit(setting)) {
-            baselines.mark(setting, firstState(setting));
-        } else if (!isImported) {
-            List<@Nullable String> applied = new ArrayList<>();
-            applied.add(now.value());
-            if (before.covers(setting)) {
-                applied.add(before.entry(setting).value());
-            }
-            if (document().revisions().files() != before.revisions().files()) {
-                applied.add(now.saved());
-            }
-            baselines.superseded(setting, applied);
-        }
+    /** Ends the sharing in a group; see {@link SettingsDocument#turnedOff}. The values stay in effect. */
+    void turnOff(long command) {
+        advance(document.detached().turnedOff(command));
+        share(false);
+    }
+
+    /** Ends the sharing of a node that belongs to no group. The values stay in effect. */
+    void detach() {
+        advance(document.detached());
+        isSharing = false;
+        publish();
+    }
+
+    /** Leaves all users and directives to the files from now on. */
+    void forgetValues() {
+        advance(document.isTurnedOff() ? EMPTY.turnedOff(document.entry(SHARING).revision()) : EMPTY);
+        live.rejected.clear();
     }
 
     // ---- the stored file
 
     /** Writes and syncs the file if it is outdated. */
     void store() throws IOException {
-        SettingsDocument current = document;
-        if (isDirty && current != null) {
-            store.write(new SettingsFile(current, baselines.toStore(current), false));
+        if (isDirty) {
+            store.write(document);
+            publish();
+            isDirty = false;
         }
-        isDirty = false;
     }
 
-    /** Deletes the document and its file. The values stay in effect. */
-    void delete() throws IOException {
-        store.delete();
-        document = null;
+    /** Whether the file has the document, although possibly in the form of an earlier release. */
+    boolean isStored() {
+        SettingsFile file = store.stored();
+        return document.equals(file == null ? EMPTY : file.document());
+    }
+
+    /**
+     * Only a command ends the sharing of other members. A member that has lost its file takes its group for one that does
+     * not share, and must not convince the others.
+     */
+    private void publish() {
+        long turnedOff = document.entry(SHARING).revision();
+        memberText = text(isSharing ? document : turnedOff > 0 ? EMPTY.turnedOff(turnedOff) : EMPTY);
+        archiveText = text(document.detached());
+    }
+
+    private static @Nullable String text(SettingsDocument published) {
+        return published.equals(EMPTY) ? null : SettingsText.encode(published);
     }
 
     /** Rewrites the file if it is corrupt or missing, and returns whether it was intact. */

@@ -9,9 +9,6 @@ public interface SharingMembers {
     /** Whether this node has its place in a group. */
     boolean hasJoined();
 
-    /** Whether the group has this node as its primary. A joining replica still leads its own history for a moment. */
-    boolean isPrimary();
-
     /** Whether the node with this ID is known. */
     boolean includes(String node);
 
@@ -20,4 +17,7 @@ public interface SharingMembers {
 
     /** Whether all nodes have announced the same users. */
     boolean haveEqualUsers();
+
+    /** Whether all nodes have announced the same directives. */
+    boolean haveEqualDirectives();
 }

@@ -2,7 +2,6 @@ package io.cairn.server.cluster.settings;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,18 +46,10 @@ final class UserRules {
         return String.join(" ", words);
     }
 
-    /**
-     * Whether an edit of an outdated line keeps a rule that has since been removed from the shared definition, such as a
-     * password, or lacks a restriction that has been added to it.
-     */
-    static boolean undoes(@Nullable String outdated, @Nullable String edited, @Nullable String shared) {
-        Set<String> before = Set.copyOf(words(outdated));
-        Set<String> after = Set.copyOf(words(edited));
-        Set<String> current = Set.copyOf(words(shared));
-        return before.stream().anyMatch(rule -> after.contains(rule) && !current.contains(rule))
-                || (outdated != null
-                        && current.stream()
-                                .anyMatch(rule ->
-                                        rule.startsWith("-") && !before.contains(rule) && !after.contains(rule)));
+    /** Whether a client that could log in under the former rules may be unable to under the new ones. */
+    static boolean revokes(@Nullable String before, @Nullable String after) {
+        boolean keepsPasswords =
+                isOpen(after) || (!isOpen(before) && passwords(after).containsAll(passwords(before)));
+        return isEnabled(before) && !(isEnabled(after) && keepsPasswords);
     }
 }

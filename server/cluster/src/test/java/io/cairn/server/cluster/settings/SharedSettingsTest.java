@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.platform.files.StateFile;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.server.acl.Users;
+import io.cairn.server.cluster.settings.SettingsEditor.Role;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
@@ -33,13 +34,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which value a node uses after changes, edits and restarts, and the file that holds the shared ones. */
 class SharedSettingsTest {
@@ -62,7 +64,7 @@ class SharedSettingsTest {
     }
 
     private void start(String text, String... options) throws IOException {
-        Files.writeString(directory.resolve("cairn.conf"), "group-enabled yes\ngroup-share-settings yes\n" + text);
+        Files.writeString(directory.resolve("cairn.conf"), "group-enabled yes\n" + text);
         restart(options);
     }
 
@@ -85,32 +87,34 @@ class SharedSettingsTest {
     private SettingsDocument next(Map<Setting, String> values) {
         Map<Setting, SettingsDocument.Entry> entries = new HashMap<>();
         values.forEach((setting, value) -> entries.put(
-                setting, new SettingsDocument.Entry(settings.document().nextRevision(), value, value)));
+                setting, new SettingsDocument.Entry(settings.document().nextRevision(), value)));
         return settings.document().with(entries);
     }
 
     private void receive(Setting setting, String value) throws IOException {
-        String text = SettingsText.encode(next(Collections.singletonMap(setting, value)), null);
-        settings.receive(SettingsText.parse(text).document(), Set.of());
+        receive(next(Collections.singletonMap(setting, value)));
+    }
+
+    private void receive(SettingsDocument document) throws IOException {
+        editor().receive(SettingsText.parse(SettingsText.encode(document)).document(), Set.of());
         settings.store();
     }
 
     private void define(List<Setting> named, String rules) {
-        editor().change(named, () -> named.forEach(user -> users.define(user.name(), rules)), true);
+        editor().change(named, () -> named.forEach(user -> users.define(user.name(), rules)), Role.PRIMARY);
     }
 
     private void set(String name, String value) {
         configuration.set(List.of(new Configuration.Change(name, value)));
     }
 
-    private void rewrite() throws IOException {
-        editor().save(() -> ConfigFile.rewrite(configuration), false);
-        settings.store();
+    private void assertTimeout(String value) {
+        assertEquals(value, configuration.text(Directives.TIMEOUT));
     }
 
-    private void assertTimeout(String value, Setting... edited) {
-        assertEquals(value, configuration.text(Directives.TIMEOUT));
-        assertEquals(Set.of(edited), settings.edited);
+    private List<Setting> differing() {
+        settings.readFiles();
+        return settings.differences().stream().map(FileDifference::setting).toList();
     }
 
     private Path file() {
@@ -118,66 +122,57 @@ class SharedSettingsTest {
     }
 
     @Test
-    void aSharedValueWinsUntilTheFileIsEdited() throws IOException {
-        start("timeout 1");
+    void aSharedValueWinsOverFilesIncludesAndArguments() throws IOException {
+        Path included = Files.writeString(directory.resolve("included.conf"), "timeout 1\nuser app on\n");
+        start("include " + included);
         receive(TIMEOUT, "2");
-        start("timeout 1\nhz 20");
+        receive(APP, null);
+        start("include " + included + "\ntimeout 3", "--timeout", "4", "--user", "app", "on", ">edited");
         assertTimeout("2");
-        start("timeout 3");
-        receive(APP, "on");
-        restart();
-        assertTimeout("3", TIMEOUT);
-        receive(TIMEOUT, "4");
-        restart();
-        assertTimeout("4");
-        settings.receive(SettingsDocument.EMPTY, Set.of());
-        assertTimeout("3");
         assertNull(users.find("app"));
+        assertEquals(List.of(TIMEOUT, APP), differing());
     }
 
     @Test
-    void aRewriteIsNoEdit() throws IOException {
+    void aSettingThatIsNoLongerSharedReturnsToTheFiles() throws IOException {
         start("timeout 1");
+        receive(APP, "on");
+        SettingsDocument earlier = settings.document();
         receive(TIMEOUT, "2");
-        rewrite();
-        receive(TIMEOUT, "3");
-        restart();
-        assertTimeout("3");
-        start("timeout 1");
-        assertTimeout("1", TIMEOUT);
+        receive(earlier);
+        assertTimeout("1");
     }
 
     @Test
-    void aCrashBetweenARewriteAndItsRecordIsNoEdit() throws IOException {
-        start("timeout 1");
-        receive(TIMEOUT, "2");
-        ConfigFile.rewrite(configuration);
-        restart();
+    void aSeededDirectiveBindsOnlyTheMembers() throws IOException {
+        start("timeout 1\nuser app on");
+        editor().turnOn();
+        editor().change(List.of(Setting.directive("hz")), () -> set("hz", "20"), Role.PRIMARY);
+        settings.store();
+        assertFalse(settings.archiveText().contains("timeout"));
+        start("timeout 2\nappendfsync always");
+        assertTimeout("1");
+        assertEquals("everysec", configuration.text(configuration.find("appendfsync")));
+        restart("--group-enabled", "no");
         assertTimeout("2");
+        assertEquals(List.of(Setting.directive("hz"), APP), differing());
     }
 
     @Test
-    void anArgumentThatOverridesARewrittenFileIsNoEdit() throws IOException {
-        start("", "--timeout", "1");
+    void theStoredChoiceOverridesTheDirective() throws IOException {
+        start("group-share-settings no");
         receive(TIMEOUT, "2");
-        rewrite();
-        restart("--timeout", "1");
+        restart();
+        assertTrue(settings.isSharing());
+        assertEquals(List.of(SettingsDocument.SHARING, TIMEOUT), differing());
+        receive(SettingsDocument.EMPTY.turnedOff(5));
+        start("group-share-settings yes");
+        assertFalse(settings.isSharing());
         assertTimeout("2");
-    }
-
-    @Test
-    void aRewriteRevivesNothingFromAnIncludeOrTheCommandLine() throws IOException {
-        Path included = Files.writeString(directory.resolve("included.conf"), "timeout 1\nhz 20\n");
-        start("include " + included, "--user", "app", "on");
-        receive(TIMEOUT, "0"); // A default is not written.
-        receive(Setting.directive("hz"), "30");
-        receive(APP, "off sanitize-payload resetchannels -@all");
-        rewrite();
-        receive(Setting.directive("hz"), "40");
-        restart("--user", "app", "on");
-        assertTimeout("0");
-        assertEquals("40", configuration.text(Directives.HZ));
-        assertFalse(users.find("app").user().isOn());
+        assertEquals(SettingsText.encode(SettingsDocument.EMPTY.turnedOff(5)), settings.memberText());
+        settings.turnOff(0);
+        settings.store();
+        assertNull(settings.memberText());
     }
 
     @Test
@@ -188,38 +183,42 @@ class SharedSettingsTest {
     }
 
     @Test
-    void aSavedLocalChangeLastsUntilThePrimaryRepeatsItsOwn() throws IOException {
+    void aLocalChangeLastsUntilThePrimaryRepeatsItsOwn() throws IOException {
         start("");
         receive(TIMEOUT, "2");
         set("timeout", "3");
         receive(APP, "on");
-        rewrite();
-        restart();
         assertTimeout("3");
         receive(TIMEOUT, "2");
-        restart();
         assertTimeout("2");
     }
 
     @Test
-    void noFileBringsBackADeletedUser() throws IOException {
-        start("user app on >first");
-        receive(APP, null);
-        restart();
-        assertNull(users.find("app"));
-        start("user app on >second");
-        assertNull(users.find("app"));
-        assertEquals(Set.of(), settings.edited);
+    void reportsTheUsersThatHaveLostAWayToLogIn() throws IOException {
+        start("user kept on >a\nuser rotated on >a >b\nuser disabled on >a\nuser closed on nopass\nuser gone on >a");
+        editor().turnOn();
+        Map<Setting, String> values = new HashMap<>();
+        Map.of("kept", ">b", "rotated", "<a", "disabled", "off", "closed", ">a")
+                .forEach((name, rule) -> values.put(
+                        Setting.user(name),
+                        users.withRules(
+                                name.getBytes(StandardCharsets.UTF_8),
+                                List.of(rule.getBytes(StandardCharsets.UTF_8)))));
+        values.put(Setting.user("gone"), null);
+        assertEquals(
+                Set.of("rotated", "disabled", "closed", "gone"), Set.copyOf(editor().receive(next(values), Set.of())));
     }
 
     @Test
     void aclLoadReportsItsDifferences() throws IOException {
         Path acl = Files.writeString(directory.resolve("users.acl"), "user same on\nuser gone on\nuser changed on\n");
         start("aclfile users.acl");
+        editor().turnOn();
         define(List.of(APP), "on");
         Files.writeString(acl, "user same on\nuser new on\nuser changed off\n");
         assertEquals(
-                "[user app, user changed, user gone, user new]", new TreeSet<>(editor().loadUsers(true)).toString());
+                "[user app, user changed, user gone, user new]",
+                editor().loadUsers(Role.PRIMARY).toString());
     }
 
     @Test
@@ -275,7 +274,7 @@ class SharedSettingsTest {
                 "yes",
                 Setting.directive("requirepass"),
                 "other");
-        settings.receive(next(values), Set.of());
+        receive(next(values).with(Map.of(Setting.directive("seeded-in-future"), new SettingsDocument.Entry(0, "1"))));
         receive(Setting.user("default"), null);
         for (int run = 0; run < 2; run++) {
             assertTimeout("5");
@@ -298,12 +297,12 @@ class SharedSettingsTest {
     @Test
     void aFullDocumentRefusesNewUsersButNoRevocation() throws IOException {
         start("user app on >secret");
-        editor().complete();
+        editor().turnOn();
         List<Setting> large = List.of(Setting.user("large"));
         assertThrows(CommandException.class, () -> define(large, "on ~" + "x".repeat(SharedDocument.MAX_LENGTH)));
         assertNull(users.find("large"));
-        define(large, "on ~" + "x".repeat(SharedDocument.MAX_LENGTH - (33 << 10)));
-        String pattern = " ~" + "y".repeat(2 << 10);
+        define(large, "on ~" + "x".repeat(SharedDocument.MAX_LENGTH - (40 << 10)));
+        String pattern = " ~" + "y".repeat(8 << 10);
         assertThrows(CommandException.class, () -> define(List.of(APP), "on" + pattern));
         define(List.of(APP), "off" + pattern);
         define(List.of(APP), null);
@@ -313,7 +312,7 @@ class SharedSettingsTest {
     void shortLivedUsersLeaveNothingBehind() throws IOException {
         Path acl = Files.writeString(directory.resolve("users.acl"), "user app on");
         start("aclfile users.acl");
-        editor().complete();
+        editor().turnOn();
         Set<Setting> known = settings.known();
         for (int first = 0; first < 100_000; first += 500) {
             List<Setting> batch = IntStream.range(first, first + 500)
@@ -322,7 +321,7 @@ class SharedSettingsTest {
             for (String rules : Arrays.asList("on", null)) {
                 define(batch, rules);
                 if (first % 20_000 == 0) {
-                    editor().save(users::save, true);
+                    editor().saveUsers(users::save, Role.PRIMARY);
                 }
             }
         }
@@ -331,62 +330,57 @@ class SharedSettingsTest {
         assertFalse((Files.readString(file()) + Files.readString(acl)).contains("brief"));
     }
 
+    /** Release 1.3 writes this format. */
     @Test
-    void theDeletionOfAnUnknownUserExpires() throws IOException {
-        start("");
-        editor().complete();
-        for (int i = 0; i < 2 * SettingsDocument.DELETION_REVISIONS; i++) {
-            define(List.of(Setting.user("unknown" + i)), null);
+    void readsFormat1OnlyWithSharing() throws IOException {
+        String text = StateFile.withChecksum("""
+                cairn-settings 1
+                directive timeout 1 =7 =0 =0 shared
+                user app 2 =on+%7Ea* - - shared
+                user former 3 - =on =on shared
+                """);
+        Files.writeString(file(), text);
+        start("group-share-settings yes\nuser app off >earlier\nuser former on\nuser own on");
+        for (int run = 0; run < 2; run++) {
+            assertTimeout("7");
+            assertTrue(settings.live.value(APP).matches("on .* ~a\\* .*"));
+            assertEquals(
+                    "[user app, user default, user own]",
+                    settings.live.userNames().toString());
+            start("user former on\nuser own on");
         }
-        assertEquals(
-                SettingsDocument.DELETION_REVISIONS,
-                settings.document().entries().size());
-    }
-
-    @Test
-    void trustsOnlyARevocationAgainstTheBaselinesOfRelease13() throws IOException {
-        String text = StateFile.withChecksum("cairn-settings 1\nuser app 2 =on+%7Ea* - - shared\n");
-        Files.writeString(file(), text);
-        start("user app on >earlier");
-        assertEquals(List.of(), users.find("app").user().hashes());
-        assertEquals(Set.of(APP), settings.baselines.conflicts());
         assertTrue(Files.readString(file()).startsWith("cairn-settings 2\n"));
-        start("user app on >earlier");
-        assertEquals(Set.of(APP), settings.baselines.conflicts());
         Files.writeString(file(), text);
-        start("user app off >earlier");
-        assertFalse(users.find("app").user().isOn());
-        Files.writeString(file(), text);
-        configuration.note(GroupDirectives.SHARE_SETTINGS, "no");
+        restart();
+        assertFalse(settings.isSharing());
+        assertTimeout("0");
+        configuration.note(GroupDirectives.ENABLED, "no");
         assertNull(SharedSettings.open(configuration));
     }
 
-    @Test
-    void readsFormat2() throws IOException {
+    /** The values stay in effect without the directive too, as they do in release 1.5. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void readsFormat2OfRelease15AndKeepsItsChoice(boolean shares) throws IOException {
         Files.writeString(file(), StateFile.withChecksum("""
                 cairn-settings 2
-                complete 3 2 2
+                complete 4 2 2
                 local repl
                 directive timeout 1 =7
                 user app 3 =on =off
+                user former 4 - =on
                 baselines
                 directive timeout =0 conflict =5
+                user app =off
                 """));
-        start("timeout 5\nuser repl on");
+        start("timeout 5\nuser repl on\nuser former on\nuser unknown on\n"
+                + (shares ? "group-share-settings yes" : ""));
+        assertEquals(shares, settings.isSharing());
         assertTimeout("7");
-        assertEquals(Set.of(TIMEOUT), settings.baselines.conflicts());
-        assertTrue(users.find("app").user().isOn() && users.find("repl").user().isOn());
-    }
-
-    @Test
-    void aFileThatIsInvalidOrMissingForAWhileIsNoEdit() throws IOException {
-        start("timeout 1");
-        Files.writeString(directory.resolve("cairn.conf"), "timeout \"");
-        receive(TIMEOUT, "2");
-        Files.delete(directory.resolve("cairn.conf"));
-        receive(TIMEOUT, "3");
-        start("TIMEOUT \"1\"\r\n");
-        assertTimeout("3");
+        assertEquals(
+                "[user app, user default, user repl]", settings.live.userNames().toString());
+        assertTrue(users.find("app").user().isOn());
+        assertFalse(Files.readString(file()).contains("baselines"));
     }
 
     @Test
@@ -399,7 +393,7 @@ class SharedSettingsTest {
             start("include " + pipe);
             writer.get();
             receive(TIMEOUT, "2");
-            assertEquals(text.isEmpty() ? "0" : "1", settings.files.value(TIMEOUT));
+            assertEquals(text.isEmpty() ? "0" : "1", settings.readFiles().value(TIMEOUT));
         }
     }
 
@@ -407,10 +401,10 @@ class SharedSettingsTest {
     void anInterruptedWriteLeavesTheFormerSettings() throws IOException {
         start("");
         receive(TIMEOUT, "2");
-        String stored = settings.storedText();
+        String stored = settings.memberText();
         Path temporary = Files.createDirectory(directory.resolve(SettingsFile.NAME + ".tmp"));
         assertThrows(IOException.class, () -> receive(TIMEOUT, "3"));
-        assertEquals(stored, settings.storedText());
+        assertEquals(stored, settings.memberText());
         Files.delete(temporary);
         Files.writeString(temporary, "cairn-sett");
         restart();
@@ -419,13 +413,9 @@ class SharedSettingsTest {
     }
 
     @Test
-    void readsFormat1AndRefusesALaterOne() throws IOException {
-        String body = "directive timeout 1 =7 =0 =0 shared\nuser app 2 =on+%7Ea* - - shared\n";
-        Files.writeString(file(), StateFile.withChecksum("cairn-settings 1\n" + body));
+    void refusesALaterFormat() throws IOException {
         start("");
-        assertTimeout("7");
-        assertTrue(settings.live.value(APP).contains(" ~a* "));
-        Files.writeString(file(), StateFile.withChecksum("cairn-settings 3\n" + body));
+        Files.writeString(file(), StateFile.withChecksum("cairn-settings 3\n"));
         assertTrue(assertThrows(IOException.class, this::restart).getMessage().contains("use the version"));
     }
 
@@ -470,9 +460,7 @@ class SharedSettingsTest {
                 refused++;
                 continue;
             }
-            assertEquals(
-                    parsed,
-                    SettingsText.parse(SettingsText.encode(parsed, null)).document());
+            assertEquals(parsed, SettingsText.parse(SettingsText.encode(parsed)).document());
         }
         assertTrue(refused > 0 && refused < 2_000);
     }

@@ -146,6 +146,9 @@ public final class ConfigCommands {
                 .flatMap(change -> Stream.ofNullable(configuration.find(change.name())))
                 .map(directive -> Setting.directive(directive.name()))
                 .toList();
+        changes.stream()
+                .filter(change -> Directives.REQUIREPASS.equals(configuration.find(change.name())))
+                .forEach(change -> settings.checkPassword(change.value()));
         try {
             settings.change(
                     Session.of(call), named, () -> configuration.set(changes).forEach(LOG::warn));

@@ -203,8 +203,12 @@ public final class AclCommands {
     }
 
     private Reply change(Call call) {
-        Runnable work = () -> users.change(call.arg(2), List.of(call.args()).subList(3, call.count()));
-        return once(call, () -> changes.change(Session.of(call), List.of(Setting.user(call.text(2))), work));
+        List<byte[]> rules = List.of(call.args()).subList(3, call.count());
+        return once(call, () -> {
+            changes.checkUser(call.text(2), () -> users.withRules(call.arg(2), rules));
+            changes.change(
+                    Session.of(call), List.of(Setting.user(call.text(2))), () -> users.change(call.arg(2), rules));
+        });
     }
 
     private Reply delete(Call call) {
@@ -219,6 +223,7 @@ public final class AclCommands {
         AtomicInteger deleted = new AtomicInteger();
         Runnable work = () -> named.forEach(user -> deleted.addAndGet(users.delete(user.name()) ? 1 : 0));
         return Reply.integer(once(call, () -> {
+            named.forEach(user -> changes.checkUser(user.name(), () -> null));
             changes.change(Session.of(call), named, work);
             return deleted.get();
         }));

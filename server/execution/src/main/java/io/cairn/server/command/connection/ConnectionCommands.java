@@ -119,6 +119,9 @@ public final class ConnectionCommands {
     }
 
     private void authenticate(Call call, byte[] user, byte[] password) {
+        if (users.isSuspended(new String(user, StandardCharsets.UTF_8))) {
+            throw new CommandException(Users.SUSPENDED);
+        }
         Account account = users.login(user, password);
         if (account == null) {
             log.failedLogin(Session.of(call), call.text(0), new String(user, StandardCharsets.UTF_8));

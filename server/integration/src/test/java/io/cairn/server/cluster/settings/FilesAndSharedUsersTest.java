@@ -2,7 +2,6 @@ package io.cairn.server.cluster.settings;
 
 import static io.cairn.server.cluster.settings.Machine.INITIAL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -15,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Shows each consequence of the rule for files and shared users on a simulated group. */
+/** Shows each consequence of the rule that only commands change a shared user on a simulated group. */
 class FilesAndSharedUsersTest {
     @TempDir
     Path home;
@@ -54,37 +53,76 @@ class FilesAndSharedUsersTest {
                 .count();
     }
 
+    private String differences(Machine machine) throws IOException {
+        return group.reply(machine, "GROUP SOURCES");
+    }
+
     @Test
-    void aclSaveWritesTheSavedUsersOnAMemberThatWasDown() throws IOException {
+    void theFilesOfThePrimarySeedAGroupAndNoLaterEditChangesIt() throws IOException {
         group.stop(second);
-        run("ACL DELUSER former", "ACL SAVE", "ACL SETUSER unsaved on >secret");
+        second.install().editUser("reports", "secret");
+        group.start(second, true);
+        group.createGroup();
+        second.editUser("former", null);
+        second.editUser("app", "edited");
+        second.editDirective("timeout", "300");
+        group.restart(second);
+        group.handOver(second);
+        assertEquals(0, admitting("reports", "secret") + admitting("app", "edited"));
+        assertEquals(3, admitting("former", INITIAL));
+        assertEquals("[timeout, 0]", group.reply(second, "CONFIG GET timeout"));
+        assertEquals(
+                "[[directive, timeout, different, CONFIG REWRITE], [user, app, different, ACL SAVE],"
+                        + " [user, former, only_in_group, ACL SAVE], [user, reports, only_in_files, ACL SAVE]]",
+                differences(second));
+        run("ACL LOAD", "GROUP RESET-SETTINGS DIRECTIVE timeout");
+        assertEquals("[]", differences(second));
+        assertEquals(6, admitting("reports", "secret") + admitting("app", "edited") + admitting("former", INITIAL));
+        assertEquals("[timeout, 300]", group.reply(first, "CONFIG GET timeout"));
+    }
+
+    @Test
+    void aclSaveWritesTheFileOfAMemberThatWasDownEditedOrNew() throws IOException {
+        Machine third = all.get(2);
+        third.editUser("brief", "secret");
+        group.stop(second);
+        run("ACL DELUSER former", "ACL SAVE");
         group.start(second, true);
         group.handOver(second);
         assertEquals(first.userText(), second.userText());
-        run("ACL LOAD");
+        assertEquals(first.userText(), third.userText());
+        group.stop(third);
+        group.start(third.install(), true);
+        group.createGroup();
+        group.handOver(third);
+        run("ACL SETUSER unsaved on >secret", "ACL LOAD");
         assertEquals(0, admitting("former", INITIAL) + admitting("unsaved", "secret"));
     }
 
     @Test
-    void aFileThatCannotBeWrittenUndoesNothing() throws IOException {
+    void aFileThatCannotBeWrittenIsReportedAndUndoesNothing() throws IOException {
         Files.createDirectory(second.home().resolve("users.acl.tmp"));
         run("ACL DELUSER former", "ACL SAVE");
+        group.restart(second);
         group.handOver(second);
-        second.editUser("reports", "secret");
-        run("ACL LOAD");
-        assertTrue(second.defines("former"));
+        assertEquals("[[user, former, only_in_files, ACL SAVE]]", differences(second));
         assertEquals(0, admitting("former", INITIAL));
-        assertEquals(3, admitting("reports", "secret"));
     }
 
     @Test
-    void aclSaveReportsAnEditOnAnotherMemberAndKeepsIt() throws IOException {
+    void aReplicaRefusesToChangeASharedUser() throws IOException {
         second.editUser("former", null);
-        run("ACL SAVE");
-        assertFalse(second.defines("former"));
-        assertEquals("former", group.conflicts(second));
-        run("ACL DELUSER former");
-        assertEquals("", group.conflicts(second));
+        for (String command : List.of(
+                "ACL SETUSER local on >secret", "ACL DELUSER app", "ACL LOAD", "CONFIG SET requirepass secret")) {
+            assertTrue(group.reply(second, command).startsWith("READONLY"), command);
+        }
+        assertEquals(6, admitting("app", INITIAL) + admitting("former", INITIAL));
+        run("ACL DELUSER former", "CONFIG SET requirepass fresh");
+        second.editUser("replica", "own");
+        for (String command : List.of("ACL DELUSER former", "CONFIG SET requirepass fresh", "ACL LOAD")) {
+            group.run(second, command);
+        }
+        assertEquals(1, admitting("replica", "own"));
     }
 
     @Test
@@ -102,93 +140,14 @@ class FilesAndSharedUsersTest {
     }
 
     @Test
-    void anEditedRequirepassIsSharedAfterARestart() throws IOException {
-        run("CONFIG SET requirepass fresh");
+    void anEditedRequirepassNeedsAReset() throws IOException {
         first.editDirective("requirepass", "edited");
-        run("ACL LOAD");
-        assertEquals(3, admitting("default", "fresh"));
         group.restart(first);
-        assertEquals(3, admitting("default", "edited"));
-        assertEquals(0, admitting("default", "fresh"));
-    }
-
-    @Test
-    void aRestartRevivesNoPasswordThatWasLoadedAndThenRevoked() throws IOException {
-        for (Machine machine : all) {
-            machine.editUser("app", "loaded");
-        }
-        run("ACL LOAD", "ACL SETUSER app resetpass >fresh");
-        group.restart(second);
-        group.handOver(second);
-        assertEquals(0, admitting("app", "loaded"));
-        assertEquals("", group.conflicts(second));
-    }
-
-    @Test
-    void aUserThatCameAndWentWhileAMemberWasDownStaysDeleted() throws IOException {
-        group.stop(second);
-        for (Machine machine : all) {
-            machine.editUser("brief", "secret");
-        }
-        run("ACL LOAD", "ACL DELUSER brief", "ACL SAVE");
-        group.start(second, true);
-        group.handOver(second);
-        assertEquals(0, admitting("brief", "secret"));
-        assertEquals("brief", group.conflicts(second));
-    }
-
-    @Test
-    void aclLoadRefusesOnlyAnEditThatKeepsWhatTheGroupHasChanged() throws IOException {
-        first.editRules("app", "on >fresh ~* +@all -ping");
         run("ACL LOAD");
-        group.handOver(second);
-        for (String rules : List.of("on >initial ~other* +@all -ping", "on >newer ~* +@all")) {
-            second.editRules("app", rules);
-            assertTrue(group.reply(second, "ACL LOAD").contains("these users: app."));
-            assertEquals(3, admitting("app", "fresh"));
-        }
-        second.editRules("app", "off >initial ~* +@all");
-        run("ACL LOAD");
-        assertEquals(0, admitting("app", "fresh"));
-    }
-
-    @Test
-    void aSupersededEditIsReportedUntilItIsRevertedOrTaken() throws IOException {
-        first.editUser("app", "edited");
-        second.editUser("app", "edited");
-        run("ACL SETUSER app resetpass >fresh");
-        group.restart(second);
-        assertEquals("app", group.conflicts(second));
-        second.editUser("app", INITIAL);
-        group.restart(second);
-        assertEquals("", group.conflicts(second));
-        assertEquals(3, admitting("app", "fresh"));
-        run("GROUP RESET-SETTINGS USER app");
-        assertEquals(3, admitting("app", "edited"));
-        assertEquals("", group.conflicts(first));
-    }
-
-    @Test
-    void aclLoadDoesNotGuessTheAgeOfANewNodesFile() throws IOException {
-        group.stop(second);
-        second.install().editUser("reports", "secret");
-        group.start(second, true);
-        group.createGroup();
-        group.handOver(second);
-        assertTrue(group.reply(second, "ACL LOAD").contains("these users: reports."));
-        assertEquals(0, admitting("reports", "secret"));
-    }
-
-    @Test
-    void aUserOfOneReplicaLastsUntilThePrimaryDeletesIt() throws IOException {
-        group.run(second, "ACL SETUSER local on >secret");
-        group.run(second, "ACL SAVE");
-        run("ACL SAVE");
-        group.restart(second);
-        assertEquals(1, admitting("local", "secret"));
-        run("ACL DELUSER local");
-        group.restart(second);
-        assertEquals(0, admitting("local", "secret"));
+        assertEquals(3, admitting("default", INITIAL));
+        assertEquals("[[user, default, different, ACL SAVE]]", differences(first));
+        run("GROUP RESET-SETTINGS USER default");
+        assertEquals(3, admitting("default", "edited") + admitting("default", INITIAL));
     }
 
     @Test
@@ -196,6 +155,25 @@ class FilesAndSharedUsersTest {
         Files.writeString(first.userFile(), "");
         run("ACL LOAD");
         assertEquals(0, admitting("app", INITIAL) + admitting("default", "anything"));
+    }
+
+    @Test
+    void noFileOpensTheGroup() throws IOException {
+        for (Machine machine : all) {
+            machine.editDirective("requirepass", null);
+        }
+        run("GROUP RESET-SETTINGS USER app", "ACL SETUSER default nopass");
+        for (Machine machine : all) {
+            group.restart(machine);
+        }
+        run("CONFIG SET requirepass fresh");
+        group.handOver(second);
+        run("ACL LOAD");
+        assertTrue(group.reply(second, "GROUP RESET-SETTINGS USER default").contains("no password"));
+        second.editRules("default", "on nopass ~* &* +@all");
+        assertTrue(group.reply(second, "ACL LOAD").contains("no password"));
+        group.restart(second);
+        assertEquals(3, admitting("default", "fresh") + admitting("default", "anything"));
     }
 
     @Test
@@ -207,99 +185,64 @@ class FilesAndSharedUsersTest {
         assertEquals(0, admitting("default", INITIAL));
     }
 
-    @Test
-    void anEditThatIsRevertedBeforeItsNodeLeadsIsNotShared() throws IOException {
-        second.editUser("brief", "secret");
-        group.restart(second);
-        second.editUser("brief", null);
-        group.handOver(second);
-        assertEquals(0, admitting("brief", "secret"));
-    }
-
-    private void setPasswordThatTheSuccessorsFilesLack() throws IOException {
+    private void restartAllWith(String masteruser) throws IOException {
         for (Machine machine : all) {
-            machine.editDirective("requirepass", null);
+            machine.editDirective("masteruser", masteruser);
             group.restart(machine);
         }
-        run("CONFIG SET requirepass fresh", "CONFIG REWRITE", "ACL SAVE");
-        group.handOver(second);
     }
 
     @Test
-    void aLineThatReliesOnRequirepassDoesNotOpenTheGroup() throws IOException {
-        setPasswordThatTheSuccessorsFilesLack();
-        second.editRules("default", "on nopass ~* &* +@all");
-        assertTrue(group.reply(second, "ACL LOAD").contains("these users: default."));
-        group.restart(second);
-        assertEquals(0, admitting("default", "anything"));
-        assertEquals("default", group.conflicts(second));
-        run("ACL SETUSER default nopass", "ACL LOAD");
-        assertEquals(3, admitting("default", "anything"));
-    }
-
-    @Test
-    void aResetDoesNotOpenTheGroup() throws IOException {
-        setPasswordThatTheSuccessorsFilesLack();
-        second.editRules("default", null);
-        assertTrue(group.reply(second, "GROUP RESET-SETTINGS USER default").contains("no password"));
-        assertEquals(0, admitting("default", "anything"));
-    }
-
-    @Test
-    void aclLoadUndoesOnlyTheRevocationsOfThisPrimary() throws IOException {
-        run("ACL DELUSER former", "ACL LOAD");
-        assertEquals(3, admitting("former", INITIAL));
-        run("ACL DELUSER former");
-        first.editUser("former", null);
-        group.handOver(second);
-        assertTrue(group.reply(second, "ACL LOAD").contains("these users: former."));
-        second.editRules("former", "on >initial ~other* +@all");
-        assertTrue(group.reply(second, "ACL LOAD").contains("these users: former."));
-        second.editUser("former", null);
-        run("ACL LOAD");
-        assertEquals(0, admitting("former", INITIAL));
-    }
-
-    @Test
-    void aSingleServerTakesAFormerlySharedReplicationUserFromItsFiles() throws IOException {
+    void noOldPasswordReturnsWhenTheReplicationUserChanges() throws IOException {
         for (Machine machine : all) {
-            machine.editDirective("masteruser", "app");
             machine.editUser("app", "rotated");
-            group.restart(machine);
         }
-        run("ACL SAVE");
-        group.stop(first);
-        group.start(first, false);
-        assertEquals(3, admitting("app", "rotated"));
-        assertEquals(0, admitting("app", INITIAL));
+        restartAllWith("app");
+        restartAllWith("replica");
+        assertEquals(3, admitting("app", "rotated") + admitting("app", INITIAL));
+        restartAllWith("app");
+        second.editUser("replica", "edited");
+        group.restart(second);
+        assertEquals(0, admitting("replica", "edited"));
     }
 
     @Test
-    void aRequirepassThatASavedLineOverridesIsReported() throws IOException {
-        run("CONFIG SET requirepass fresh", "ACL SAVE");
-        second.editDirective("requirepass", "edited");
-        group.restart(second);
-        assertEquals("default", group.conflicts(second));
-        second.editRules("default", null);
-        group.restart(second);
-        group.handOver(second);
-        assertEquals("", group.conflicts(second));
-        assertEquals(3, admitting("default", "edited"));
+    void requirepassOnlyCompletesARotationOfTheReplicationUser() throws IOException {
+        restartAllWith(null);
+        for (String step : List.of("ACL SETUSER default >fresh", "CONFIG SET masterauth fresh")) {
+            assertTrue(group.reply(first, "CONFIG SET requirepass fresh").contains("cairn group password"));
+            assertEquals(3, admitting("default", INITIAL));
+            run(step);
+        }
+        run("CONFIG SET requirepass fresh");
     }
 
     @Test
-    void anEditInAnInvalidFileIsNotNewerThanLaterChanges() throws IOException {
-        second.editUser("brief", "secret");
+    void aRescueLastsForOneRunOrUntilThePrimaryChangesTheSetting() throws IOException {
+        run("ACL SETUSER default off", "CONFIG SET maxclients 1", "ACL DELUSER former");
+        for (boolean isRepaired : List.of(false, true)) {
+            group.stop(second);
+            group.startWith(second, true, "--group-rescue", "default maxclients");
+            run("ACL SETUSER app -ping");
+            assertEquals(1, admitting("default", INITIAL) + admitting("former", INITIAL));
+            assertEquals("[maxclients, 10000]", group.reply(second, "CONFIG GET maxclients"));
+            group.handOver(second);
+            if (isRepaired) {
+                run("GROUP RESET-SETTINGS USER default");
+            }
+            run("CONFIG REWRITE");
+            group.restart(second);
+            assertEquals(isRepaired ? 3 : 0, admitting("default", INITIAL));
+            assertEquals("[maxclients, 1]", group.reply(second, "CONFIG GET maxclients"));
+            group.handOver(first);
+        }
+    }
+
+    @Test
+    void anInvalidFileIsReportedAndOverwrittenByAclSave() throws IOException {
         second.editRules("mistyped", "onn");
-        run("ACL SETUSER brief on >secret", "ACL DELUSER brief", "ACL SAVE");
-        group.stop(second);
-        second.editRules("mistyped", null);
-        group.start(second, true);
-        group.handOver(second);
-        assertEquals(0, admitting("brief", "secret"));
-        assertEquals("brief", group.conflicts(second));
-        second.editUser("reports", "secret");
-        group.restart(second);
-        assertEquals(3, admitting("reports", "secret"));
+        assertTrue(differences(second).contains("files are invalid"));
+        run("ACL DELUSER former", "ACL SAVE");
+        assertEquals("[]", differences(second));
     }
 }

@@ -9,6 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The files of one node, as an operator sees them. */
@@ -74,6 +77,22 @@ record Machine(Path home, LoginSetup setup) {
 
     boolean defines(String user) throws IOException {
         return userText().lines().anyMatch(line -> line.startsWith("user " + user + " "));
+    }
+
+    /** The hash of the only password of each user that has a line, other than {@link #ADMIN}. */
+    Map<String, String> passwordHashes() throws IOException {
+        Map<String, String> hashes = new TreeMap<>();
+        Pattern.compile("(?m)^user (\\S+) .*?(?:>(\\w+)|#([0-9a-f]{64}))")
+                .matcher(userText())
+                .results()
+                .forEach(line ->
+                        hashes.put(line.group(1), line.group(2) == null ? line.group(3) : Checksums.of(line.group(2))));
+        hashes.remove(ADMIN);
+        return hashes;
+    }
+
+    boolean hasDirective(String value) throws IOException {
+        return Files.readAllLines(configFile()).contains(DIRECTIVE + " " + value);
     }
 
     /** Sets the password of a user, or removes its line if that is null. */

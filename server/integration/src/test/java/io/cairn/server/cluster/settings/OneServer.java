@@ -3,6 +3,7 @@ package io.cairn.server.cluster.settings;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.server.backup.storage.Checksums;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 final class OneServer {
     final Map<String, String> users = new TreeMap<>(Map.of(
             "default", Machine.INITIAL, "app", Machine.INITIAL, "former", Machine.INITIAL, "replica", Machine.INITIAL));
-    final Map<String, String> file = new TreeMap<>(users);
     final Set<String> keys = new TreeSet<>();
     String directive = "";
 
@@ -29,28 +29,34 @@ final class OneServer {
     /** Changes a user, or deletes it if the password is null. */
     void set(String user, @Nullable String password) {
         users.compute(user, (name, old) -> password);
+        mention(user, password);
+    }
+
+    /** Notes a login that a file has, which must not work unless it is also {@link #set}. */
+    void mention(String user, @Nullable String password) {
         if (password != null) {
             issued.add(List.of(user, password));
         }
     }
 
-    /** Changes a user in the file too. */
-    void edit(String user, @Nullable String password) {
-        set(user, password);
-        file.compute(user, (name, old) -> password);
+    /** Replaces the users with those of a file. {@code requirepass} stands in for a missing {@code default}. */
+    void load(Map<String, String> hashes) {
+        users.keySet().retainAll(Set.of("default"));
+        issued.stream()
+                .filter(login -> Checksums.of(login.get(1)).equals(hashes.get(login.get(0))))
+                .forEach(login -> users.put(login.get(0), login.get(1)));
     }
 
-    void save() {
-        file.clear();
-        file.putAll(users);
+    /** The users other than {@code default} that a file defines differently. */
+    Set<String> differingUsers(Map<String, String> hashes) {
+        Set<String> names = new TreeSet<>(users.keySet());
+        names.addAll(hashes.keySet());
+        names.removeIf(name -> name.equals("default")
+                || (users.containsKey(name) && Checksums.of(users.get(name)).equals(hashes.get(name))));
+        return names;
     }
 
-    void load() {
-        users.clear();
-        users.putAll(file);
-    }
-
-    /** Compares a node with the model. It tries every login that has ever been valid. */
+    /** Compares a node with the model. It tries every login that has ever been valid or in a file. */
     void check(Deployment group, Machine node) throws IOException {
         for (List<String> login : issued) {
             assertEquals(

@@ -1,15 +1,12 @@
 package io.cairn.server.cluster.settings;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.LoginSetup;
-import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
-import io.cairn.testing.peer.RespClient;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,36 +80,6 @@ class ProcedureSequencesIT {
 
     @Test
     @Tag("full")
-    void aNewUserInOneFileEndsALockOut() throws IOException {
-        RealGroup group = real(Program.IN_PROCESS);
-        List<Machine> machines = create(group);
-        group.run(group.primary(), "ACL SETUSER default off");
-        group.run(group.primary(), "ACL SAVE");
-        Machine replica = machines.get(1);
-        group.stop(replica);
-        replica.editUser("rescue", "secret");
-        group.start(replica, true);
-        group.settle();
-        Node node = group.node(replica);
-        node.logInAs("rescue", "secret");
-        node.text("GROUP", "FAILOVER");
-        node.awaitCounting(2);
-        try (RespClient client = node.connect()) {
-            client.succeed("ACL", "SETUSER", "default", "on");
-            client.succeed("AUTH", Machine.INITIAL);
-            client.succeed("ACL", "DELUSER", "rescue");
-            client.succeed("ACL", "SAVE");
-        }
-        node.logInAs("default", Machine.INITIAL);
-        group.settle();
-        for (Machine machine : machines) {
-            assertTrue(group.admits(machine, "default", Machine.INITIAL));
-            assertFalse(group.admits(machine, "rescue", "secret") || machine.defines("rescue"));
-        }
-    }
-
-    @Test
-    @Tag("full")
     void sharesWithThePreviousReleaseDuringAnUpgrade() throws IOException {
         RealGroup group = real(PreviousRelease.program());
         List<Machine> machines = create(group);
@@ -144,6 +111,37 @@ class ProcedureSequencesIT {
         for (Machine machine : machines) {
             group.restart(machine);
             model.check(group, machine);
+        }
+    }
+
+    /** The group is created by this release, so it has seeded directives, and its files are stale. */
+    @Test
+    @Tag("full")
+    void sharesWithThePreviousReleaseDuringADowngrade() throws IOException {
+        Program previous = PreviousRelease.program();
+        RealGroup group = real(Program.IN_PROCESS);
+        List<Machine> machines = create(group);
+        OneServer model = new OneServer();
+        model.directive = "7";
+        model.keys.add("key");
+        model.set("former", null);
+        for (String command : List.of("SET key 1", "CONFIG SET slowlog-max-len 7", "ACL DELUSER former")) {
+            group.run(group.primary(), command);
+        }
+        Collections.reverse(machines);
+        for (Program program : List.of(previous, Program.IN_PROCESS)) {
+            group.program(program);
+            for (Machine replaced : machines) {
+                group.restart(replaced);
+                String password = "p" + model.users.hashCode();
+                group.run(group.primary(), "ACL SETUSER app resetpass >" + password);
+                model.set("app", password);
+                group.handOver(replaced);
+                for (Machine machine : machines) {
+                    model.check(group, machine);
+                    assertFalse(group.reply(machine, "INFO health").matches("(?s).*code=settings_(rej|con|not).*"));
+                }
+            }
         }
     }
 }

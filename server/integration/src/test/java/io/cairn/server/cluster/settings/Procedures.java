@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -55,8 +56,8 @@ final class Procedures {
             "add and remove a node", this::addAndRemove,
             "restore", this::restore,
             "convert", this::convert));
-    private String currentFile = ""; // the text of a file that has all saved users, if it is known
-    private boolean hasInheritedChange; // of a saved user, which was unsaved when the primary took its role
+    private int saves; // how often the primary of this group has run ACL SAVE
+    private @Nullable Machine absent;
     private int counter = 1000;
 
     Procedures(Deployment group, Random random, Path home, LoginSetup setup, boolean hasFilesOfRelease13) {
@@ -68,6 +69,7 @@ final class Procedures {
         this.hasFilesOfRelease13 = hasFilesOfRelease13 && setup.shares();
         if (setup.shares()) {
             operations.put("miss changes", this::missChanges);
+            operations.put("change a replica", this::changeAReplica);
         }
         if (setup.shares() && setup.hasMasteruser()) {
             changes.put("change the shared password", this::changeSharedPassword);
@@ -97,11 +99,44 @@ final class Procedures {
                 group.settle();
                 for (Machine machine : machines) {
                     model.check(group, machine);
+                    checkDifferences(machine);
                 }
                 checkReplicationLogins();
             }
         } catch (AssertionError e) {
             throw new AssertionError(e.getMessage() + " with " + setup + " after " + trace, e);
+        }
+    }
+
+    /** A node reports exactly those of the model's settings that differ in its files. */
+    private void checkDifferences(Machine machine) throws IOException {
+        Set<String> expected = new TreeSet<>();
+        if (setup.shares()) {
+            expected.addAll(model.differingUsers(machine.passwordHashes()));
+            if (!machine.hasDirective(model.directive)) {
+                expected.add(Machine.DIRECTIVE);
+            }
+        }
+        Set<String> reported = Pattern.compile("\\[(?:user|directive), ([^,]+),")
+                .matcher(group.reply(machine, "GROUP SOURCES"))
+                .results()
+                .map(found -> found.group(1))
+                .filter(name -> !name.equals("default"))
+                .collect(Collectors.toSet());
+        assertEquals(expected, reported, "the differences on " + machine);
+    }
+
+    private void requireSavedUsers(Machine machine) throws IOException {
+        group.settle();
+        assertEquals(Set.of(), model.differingUsers(machine.passwordHashes()), "the unsaved users of " + machine);
+    }
+
+    /** Adds the new nodes, which repeat an earlier ACL SAVE. */
+    private void join(Machine added) throws IOException {
+        group.start(added, true);
+        group.createGroup();
+        if (saves > 0) {
+            requireSavedUsers(added);
         }
     }
 
@@ -159,9 +194,7 @@ final class Procedures {
             Machine machine = addMachine();
             if (hasFilesOfRelease13) {
                 machine.installSettingsOfRelease13();
-                model.edit("former", null);
-            } else {
-                currentFile = machine.userText();
+                model.set("former", null);
             }
         }
         startGroup();
@@ -173,11 +206,7 @@ final class Procedures {
             group.start(machine, true);
         }
         group.createGroup();
-        primaryChanged();
-    }
-
-    private void primaryChanged() {
-        hasInheritedChange = !model.users.entrySet().containsAll(model.file.entrySet());
+        saves = 0;
     }
 
     private void stopGroup() throws IOException {
@@ -214,7 +243,7 @@ final class Procedures {
         group.run(primary, "ACL SETUSER default >" + password);
         group.run(primary, "CONFIG SET requirepass " + password);
         group.run(primary, "CONFIG REWRITE");
-        model.edit("default", password);
+        model.set("default", password);
         if (primary.defines("default")) {
             save();
         }
@@ -234,12 +263,17 @@ final class Procedures {
     }
 
     private void saved() throws IOException {
-        model.save();
-        hasInheritedChange = false;
-        currentFile = group.primary().userText();
+        if (hasAclFile) {
+            saves++;
+            for (Machine machine : machines) {
+                if (!machine.equals(absent)) {
+                    requireSavedUsers(machine);
+                }
+            }
+        }
     }
 
-    /** Only a file that may be outdated can be refused, or keep a user from returning. The advised remedy must work. */
+    /** As on one server, the file replaces all users, however old it is. */
     private void editAndLoad() throws IOException {
         if (!hasAclFile) {
             return;
@@ -248,32 +282,12 @@ final class Procedures {
         Machine primary = group.primary();
         String user = pick(USERS);
         String password = primary.defines(user) && random.nextBoolean() ? null : "p" + next();
-        boolean isCurrent = primary.userText().equals(currentFile);
         for (Machine machine : setup.shares() ? pick(List.of(machines, List.of(primary))) : machines) {
             machine.editUser(user, password);
         }
-        if (!setup.shares()) {
-            change("ACL LOAD");
-        }
-        String reply = group.reply(primary, "ACL LOAD");
-        if (!reply.equals("OK")) {
-            assertTrue((!isCurrent || hasInheritedChange) && reply.contains("conflicts"), reply);
-            trace.add("(refused)");
-            model.check(group, primary);
-            save();
-            primary.editUser(user, password);
-            group.run(primary, "ACL LOAD");
-        }
-        model.edit(user, password);
-        for (String other : USERS) {
-            // A file that lacks a deleted user agrees with the deletion, so loading it does not bring the user back.
-            if (!model.users.containsKey(other) && !isCurrent && !primary.defines(other)) {
-                model.edit(other, null);
-            }
-        }
-        model.load();
-        hasInheritedChange = false;
-        currentFile = isCurrent ? primary.userText() : "";
+        model.mention(user, password);
+        change("ACL LOAD");
+        model.load(primary.passwordHashes());
     }
 
     // ---- operations
@@ -317,7 +331,6 @@ final class Procedures {
             machine.editRules("default", null);
         }
         change("ACL LOAD");
-        currentFile = group.primary().userText();
     }
 
     private void rewrite() throws IOException {
@@ -326,20 +339,15 @@ final class Procedures {
         }
     }
 
-    /** The stale line of a deleted user is not edited, because that is a conflict. */
+    /** With shared settings the edit has no effect, until the operator follows either advice of {@code cairn status}. */
     private void editAndRestart() throws IOException {
-        String existing = pick(USERS);
-        String user = model.users.containsKey(existing) ? existing : "user" + next();
-        boolean removes = random.nextBoolean();
+        String user = pick(USERS);
+        String password = random.nextBoolean() ? null : "p" + next();
+        String directive = "" + next();
+        model.mention(user, password);
         for (Machine machine : machines) {
-            removes &= machine.defines(user);
-        }
-        model.edit(user, removes ? null : "p" + next());
-        model.directive = "" + next();
-        currentFile = "";
-        for (Machine machine : machines) {
-            machine.editUser(user, model.users.get(user));
-            machine.editDirective(Machine.DIRECTIVE, model.directive);
+            machine.editUser(user, password);
+            machine.editDirective(Machine.DIRECTIVE, directive);
         }
         Machine primary = group.primary();
         for (Machine replica : replicas()) {
@@ -347,51 +355,87 @@ final class Procedures {
         }
         failOver();
         group.restart(primary);
+        if (setup.shares()) {
+            for (Machine machine : machines) {
+                model.check(group, machine);
+                checkDifferences(machine);
+            }
+            if (!applyOrSave(user)) {
+                return;
+            }
+        }
+        model.set(user, password);
+        model.directive = directive;
+    }
+
+    /** Returns whether it has applied the edit. */
+    private boolean applyOrSave(String user) throws IOException {
+        String choice = pick(List.of("apply", "save", "leave"));
+        if (choice.equals("apply")) {
+            change("GROUP RESET-SETTINGS USER " + user);
+            change("GROUP RESET-SETTINGS DIRECTIVE " + Machine.DIRECTIVE);
+        } else if (choice.equals("save")) {
+            save();
+            for (Machine machine : machines) {
+                group.run(machine, "CONFIG REWRITE");
+                assertEquals("[]", group.reply(machine, "GROUP SOURCES"), "the differences on " + machine);
+            }
+        }
+        return choice.equals("apply");
+    }
+
+    /** Only a command that changes nothing succeeds there. */
+    private void changeAReplica() throws IOException {
+        Machine replica = pick(replicas());
+        String user = pick(USERS);
+        String password = "p" + next();
+        model.mention(user, password);
+        String reply = group.reply(replica, "ACL SETUSER " + user + " on >" + password);
+        assertTrue(reply.contains("READONLY"), reply);
+        reply = group.reply(replica, "ACL DELUSER " + user);
+        assertEquals(model.users.containsKey(user), reply.contains("READONLY"), reply);
     }
 
     private void restart() throws IOException {
-        Machine machine = pick(machines);
-        if (machine.equals(group.primary())) {
-            primaryChanged();
-        }
-        group.restart(machine);
+        group.restart(pick(machines));
     }
 
     private void failOver() throws IOException {
         group.handOver(pick(replicas()));
-        primaryChanged();
     }
 
     private void missChanges() throws IOException {
-        Machine absent = pick(replicas());
-        group.stop(absent);
+        Machine returning = pick(replicas());
+        int savesBefore = saves;
+        group.stop(returning);
+        absent = returning;
         for (int i = 0; i < 4; i++) {
             changes.get(pick(List.copyOf(changes.keySet()))).run();
         }
-        group.start(absent, true);
+        absent = null;
+        group.start(returning, true);
+        if (saves > savesBefore) {
+            requireSavedUsers(returning);
+        }
     }
 
     private void loseVolume() throws IOException {
         Machine lost = pick(replicas());
         group.stop(lost);
-        group.start(install(lost), true);
-        group.createGroup();
+        join(install(lost));
     }
 
     private void replacePrimary() throws IOException {
         Machine dead = group.primary();
         group.losePrimary(pick(replicas()));
-        primaryChanged();
         machines.remove(dead);
-        group.start(addMachine(), true);
-        group.createGroup();
+        join(addMachine());
         group.remove(dead);
     }
 
     private void addAndRemove() throws IOException {
         Machine leaving = pick(replicas());
-        group.start(addMachine(), true);
-        group.createGroup();
+        join(addMachine());
         group.stop(leaving);
         group.remove(leaving);
         machines.remove(leaving);
@@ -411,6 +455,10 @@ final class Procedures {
         }
         group.restore(pick(machines));
         startGroup();
+        for (Machine machine : machines) {
+            model.check(group, machine);
+        }
+        setDirective(); // it may now count as seeded from the files, which a backup does not include
     }
 
     /** Converts the group to one server, and that to a group with two new nodes. */
@@ -436,6 +484,6 @@ final class Procedures {
         }
         startGroup();
         model.check(group, server);
-        setDirective(); // the new nodes lack a value that is only in the server's file
+        setDirective(); // without sharing, the new nodes lack a value that is only in the server's file
     }
 }

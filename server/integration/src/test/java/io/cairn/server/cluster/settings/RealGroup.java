@@ -125,14 +125,14 @@ final class RealGroup implements Deployment {
                 .orElseThrow();
     }
 
-    /** A shared change follows the primary's pending edits, and a later offset implies it. */
+    /** An offset implies the changes of settings that precede it. */
     @Override
     public void settle() throws IOException {
         int replicas = running().size() - 1;
         if (replicas > 0) {
             Node primary = node(primary());
             primary.awaitInfo("counting_replicas:" + replicas, "quorum_state:ok");
-            primary.text("CONFIG", "SET", "hz", 10);
+            primary.text("CONFIG", "SET", "hz", 10); // so that the offset follows the joining of the latest member
             running().awaitInSync(replicas);
             for (Node replica : running().without(primary)) {
                 replica.awaitInfo("apply_lag_bytes:0");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.config.Directives;
 import io.cairn.server.persistence.RestoreMark;
+import io.cairn.server.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,11 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
 
     @Override
     public void start(Machine machine, boolean isInGroup) throws IOException {
-        SimulatedMember member = new SimulatedMember(machine, isInGroup);
+        startWith(machine, isInGroup);
+    }
+
+    void startWith(Machine machine, boolean isInGroup, String... options) throws IOException {
+        SimulatedMember member = new SimulatedMember(machine, isInGroup, isInGroup && hasJoined(machine), options);
         assertNull(running.put(machine, member));
         member.configuration.hasJoinedGroup(() -> hasJoined(machine));
         if (!hasJoined(machine)
@@ -62,6 +67,7 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
             for (Machine machine : running.keySet()) {
                 primary = keys(machine).isEmpty() ? primary : machine;
             }
+            running.get(primary).createGroup();
         }
         for (Machine machine : running.keySet()) {
             Files.writeString(machine.data().resolve("group.conf"), "");
@@ -103,7 +109,11 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
         if (!hasJoined(primary)) {
             return;
         }
-        String text = primary.setup().shares() ? running.get(primary).lead() : null;
+        long definitions = running.values().stream()
+                .map(member -> member.settings.live.values(Setting.Kind.USER))
+                .distinct()
+                .count();
+        String text = running.get(primary).lead(definitions == 1);
         for (Machine machine : running.keySet()) {
             SimulatedMember member = running.get(machine);
             member.configuration.note(Directives.REPLICAOF, machine.equals(primary) ? "" : address(primary));
@@ -141,11 +151,6 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
         return running.get(machine).admits(user, password);
     }
 
-    /** The names that health would report as {@code settings_conflict}. */
-    String conflicts(Machine machine) {
-        return SettingSources.names(running.get(machine).settings.baselines.conflicts());
-    }
-
     @Override
     public String address(Machine machine) {
         return "127.0.0.1 0";
@@ -153,8 +158,7 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
 
     @Override
     public void backUp(Machine machine) throws IOException {
-        archivedSettings =
-                machine.setup().shares() ? running.get(machine).settings.archiveText() : null;
+        archivedSettings = running.get(machine).settings.archiveText();
         archivedKeys = keys(machine);
     }
 

@@ -3,18 +3,23 @@ package io.cairn.server.cluster.settings;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.acl.Users;
+import io.cairn.server.cluster.settings.SettingsEditor.Role;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.persistence.RestoreMark;
+import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
+import io.cairn.server.settings.SettingChanges;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** One run of a node with the real configuration, users and shared settings, but without an engine or a network. */
@@ -22,16 +27,17 @@ final class SimulatedMember implements AutoCloseable {
     private static final CommandTable TABLE =
             new CommandTable(List.of(Command.of("ping", 1, call -> Reply.OK).build()));
 
+    private static final Session CLIENT = Session.unconnected();
+
     final Configuration configuration = new Configuration();
     final Users users = new Users(configuration, () -> TABLE);
     final @Nullable SharedSettings settings;
 
-    private @Nullable DetachedSettings detached;
+    private final @Nullable DetachedSettings detached;
 
-    SimulatedMember(Machine machine, boolean isInGroup) throws IOException {
+    SimulatedMember(Machine machine, boolean isInGroup, boolean hasJoined, String... options) throws IOException {
         String mode = isInGroup ? "yes" : "no";
-        ConfigFile.load(
-                configuration,
+        Stream<String> fixed = Stream.of(
                 machine.configFile().toString(),
                 "--dir",
                 machine.data().toString(),
@@ -39,26 +45,39 @@ final class SimulatedMember implements AutoCloseable {
                 mode,
                 "--group-share-settings",
                 machine.setup().shares() ? mode : "no");
+        ConfigFile.load(configuration, Stream.concat(fixed, Stream.of(options)).toArray(String[]::new));
         settings = SharedSettings.open(configuration);
+        detached = settings == null ? null : new DetachedSettings(settings);
         new RestoreMark(machine.data()).applyTo(configuration);
         users.begin();
         if (settings != null) {
             settings.applyTo(users);
-            if (settings.isDetached()) {
-                detached = new DetachedSettings(settings);
+            if (!hasJoined) {
                 detached.start();
             }
             settings.store();
         }
     }
 
-    /** Does the background work of a primary, and returns the document that it sends. */
-    String lead() throws IOException {
-        SettingsEditor editor = new SettingsEditor(settings);
-        assertTrue(editor.isComplete() || editor.complete());
-        assertTrue(editor.share(editor.unsharedEdits()));
+    void createGroup() throws IOException {
+        if (configuration.isYes(GroupDirectives.SHARE_SETTINGS)) {
+            new SettingsEditor(settings).turnOn();
+        } else {
+            settings.turnOff(0);
+        }
         settings.store();
-        return settings.storedText();
+    }
+
+    /** Does the background work of a primary, and returns the document that it sends. */
+    @Nullable
+    String lead(boolean haveEqualUsers) throws IOException {
+        SettingsEditor editor = new SettingsEditor(settings);
+        if (settings.isSharing()) {
+            editor.keepReplicationUser();
+            assertTrue(!haveEqualUsers || editor.seed(Setting.Kind.USER));
+        }
+        settings.store();
+        return settings.memberText();
     }
 
     void receive(String text) throws IOException {
@@ -68,28 +87,45 @@ final class SimulatedMember implements AutoCloseable {
 
     String reply(List<String> words, boolean isPrimary) throws IOException {
         String name = words.size() > 2 ? words.get(2) : "";
+        Role role = isPrimary ? Role.PRIMARY : Role.REPLICA;
+        SettingChanges alone = detached == null ? SettingChanges.LOCAL : detached;
         Runnable rewrite = () -> ConfigFile.rewrite(configuration);
         switch (words.get(0) + " " + words.get(1)) {
-            case "ACL SETUSER" ->
-                change(
-                        Setting.user(name),
-                        () -> users.change(
-                                bytes(name),
-                                words.stream()
-                                        .skip(3)
-                                        .map(SimulatedMember::bytes)
-                                        .toList()),
-                        isPrimary);
-            case "ACL DELUSER" -> change(Setting.user(name), () -> users.delete(name), isPrimary);
-            case "CONFIG SET" ->
-                change(
-                        Setting.directive(name),
-                        () -> configuration.set(List.of(new Configuration.Change(name, words.get(3)))),
-                        isPrimary);
-            case "ACL LOAD" -> run(editor -> editor.loadUsers(isPrimary), users::load);
-            case "ACL SAVE" -> run(editor -> editor.save(users::save, isPrimary), users::save);
-            case "CONFIG REWRITE" -> run(editor -> editor.save(rewrite, isPrimary && !users.haveFile()), rewrite);
-            case "GROUP RESET-SETTINGS" -> run(editor -> editor.reset(Setting.user(words.get(3))::equals), () -> {});
+            case "ACL SETUSER" -> {
+                List<byte[]> rules =
+                        words.stream().skip(3).map(SimulatedMember::bytes).toList();
+                check(editor -> editor.checkUser(Setting.user(name), () -> users.withRules(bytes(name), rules), role));
+                change(Setting.user(name), () -> users.change(bytes(name), rules), role, alone);
+            }
+            case "ACL DELUSER" -> {
+                check(editor -> editor.checkUser(Setting.user(name), () -> null, role));
+                change(Setting.user(name), () -> users.delete(name), role, alone);
+            }
+            case "CONFIG SET" -> {
+                if (name.equals("requirepass")) {
+                    check(editor -> editor.checkPassword(words.get(3), role));
+                }
+                Runnable work = () -> configuration.set(List.of(new Configuration.Change(name, words.get(3))));
+                change(Setting.directive(name), work, role, alone);
+            }
+            case "ACL LOAD" -> run(editor -> editor.loadUsers(role), () -> alone.loadUsers(CLIENT, users::load));
+            case "ACL SAVE" ->
+                run(editor -> editor.saveUsers(users::save, role), () -> alone.save(CLIENT, true, users::save));
+            case "CONFIG REWRITE" -> run(editor -> rewrite.run(), () -> alone.save(CLIENT, false, rewrite));
+            case "GROUP RESET-SETTINGS" -> {
+                Setting setting = new Setting(Setting.Kind.valueOf(name), words.get(3));
+                run(editor -> editor.reset(setting::equals), () -> detached.reset(CLIENT, setting::equals));
+            }
+            case "GROUP SOURCES" -> {
+                return detached.differences().stream()
+                        .map(each -> List.of(
+                                each.setting().kind().code(),
+                                each.setting().name(),
+                                each.kind().code(),
+                                each.saveCommand()))
+                        .toList()
+                        .toString();
+            }
             case "CONFIG GET" -> {
                 return List.of(name, configuration.text(configuration.find(name)))
                         .toString();
@@ -99,17 +135,21 @@ final class SimulatedMember implements AutoCloseable {
         return "OK";
     }
 
-    private void change(Setting setting, Runnable work, boolean isPrimary) throws IOException {
-        run(editor -> editor.change(editor.affectedBy(List.of(setting)), work, isPrimary), work);
+    private void check(Consumer<SettingsEditor> check) throws IOException {
+        run(check, () -> {});
     }
 
-    private void run(Consumer<SettingsEditor> recorded, Runnable plain) throws IOException {
-        if (settings == null) {
-            plain.run();
-        } else if (detached != null) {
-            detached.run(() -> recorded.accept(new SettingsEditor(settings)), plain);
+    private void change(Setting setting, Runnable work, Role role, SettingChanges alone) throws IOException {
+        run(
+                editor -> editor.change(editor.affectedBy(List.of(setting)), work, role),
+                () -> alone.change(CLIENT, List.of(setting), work));
+    }
+
+    private void run(Consumer<SettingsEditor> shared, Runnable withoutSharing) throws IOException {
+        if (settings == null || !settings.isSharing()) {
+            withoutSharing.run();
         } else {
-            recorded.accept(new SettingsEditor(settings));
+            shared.accept(new SettingsEditor(settings));
             settings.store();
         }
     }
