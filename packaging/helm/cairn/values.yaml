@@ -11,7 +11,8 @@ nodesPerShard: 3
 # The directive min-replicas-to-ack.
 minReplicasToAck: 1
 # In a group, whether CONFIG SET and ACL changes on the primary reach all pods and survive restarts: group-share-settings.
-shareSettings: false
+# If it is unset, a new group shares them, and an existing one keeps its choice.
+# shareSettings: true
 # How long a primary must be silent before it is replaced: cluster-node-timeout, or Sentinel's down-after-milliseconds.
 failureTimeoutMillis: 5000
 # More lines for cairn.conf. They override the chart's.

@@ -85,8 +85,8 @@ replicaof 127.0.0.1 0
 {{- else if include "cairn.hasBus" . }}
 {{- if eq .Values.mode "group" }}
 group-enabled yes
-{{- if .Values.shareSettings }}
-group-share-settings yes
+{{- if kindIs "bool" .Values.shareSettings }}
+group-share-settings {{ ternary "yes" "no" .Values.shareSettings }}
 {{- end }}
 {{ if .Values.tls.secretName }}primary-tls-port{{ else }}primary-port{{ end }} {{ .Values.ports.primary }}
 {{- else }}

@@ -115,7 +115,7 @@ class ChartIT {
     @Tag("full")
     void standaloneGroupLosesNoWrite() throws Exception {
         try (Release release = new Release(api, "group", directory);
-                Application writer = install(release, "mode=group,shareSettings=true")) {
+                Application writer = install(release, "mode=group")) {
             assertTrue(api.get(release.path("/api/v1", "services/cairn"))
                     .toString()
                     .contains("\"targetPort\":\"primary\""));
@@ -134,7 +134,7 @@ class ChartIT {
     void aGroupKeepsItsLoginsWhileItGetsAReplicationUser() throws Exception {
         try (Release release = new Release(api, "logins", directory)) {
             release.createSecret("auth", Map.of("password", PASSWORD, "replication-password", "other " + PASSWORD));
-            release.apply("mode=group", "shareSettings=true", "auth.secretName=auth");
+            release.apply("mode=group", "auth.secretName=auth");
             try (Application writer = new Application(release, SocketFactory.getDefault(), PASSWORD)) {
                 assertEquals("OK", writer.call(writer.primary(), "ACL", "SETUSER", "app", "on", ">app", "~*", "+@all"));
                 refuses(release, "replicationUser=defined first", "auth.replicationUser=used");
@@ -157,14 +157,15 @@ class ChartIT {
 
     @Test
     @Tag("full")
-    void aGroupWithAReplicationUserRotatesBothPasswords() throws Exception {
+    void aGroupWithAReplicationUserRotatesBothPasswordsAndRollsBack() throws Exception {
         try (Release release = new Release(api, "rotation", directory)) {
             for (String name : List.of("old", "new")) {
                 release.createSecret(name, Map.of("password", name, "replication-password", name + "-replica"));
             }
-            release.apply("mode=group", "shareSettings=true", "auth.secretName=old", "auth.replicationUser=used");
+            release.apply("mode=group", "auth.secretName=old", "auth.replicationUser=used");
             try (Application writer = new Application(release, SocketFactory.getDefault(), "old")) {
-                release.apply("auth.secondSecretName=new");
+                assertEquals("OK", writer.call(writer.primary(), "ACL", "SETUSER", "app", "on", ">app"));
+                release.apply("auth.secondSecretName=new", "config=timeout 300");
                 writer.password("new");
                 release.apply("auth.secretName=new", "auth.secondSecretName=old");
                 release.apply("auth.secondSecretName=");
@@ -173,6 +174,19 @@ class ChartIT {
                     assertTrue(Endpoint.format(writer.call(pod, "AUTH", "old")).contains("WRONGPASS"));
                     assertTrue(Endpoint.format(writer.call(pod, "AUTH", "cairn-replica", "old-replica"))
                             .contains("WRONGPASS"));
+                    assertEquals("[timeout, 300]", Endpoint.format(writer.call(pod, "CONFIG", "GET", "timeout")));
+                }
+                for (int revision = 3; revision > 0; revision--) {
+                    Program helm = release.rollBack(revision);
+                    assertEquals(0, helm.awaitExit(), helm::toString);
+                    writer.password("old");
+                    release.rollOut();
+                    writer.verify();
+                }
+                for (Pod pod : release.pods("server")) {
+                    assertTrue(Endpoint.format(writer.call(pod, "AUTH", "new")).contains("WRONGPASS"));
+                    assertEquals("OK", writer.call(pod, "AUTH", "cairn-replica", "old-replica"));
+                    assertEquals("OK", writer.call(pod, "AUTH", "app", "app"));
                 }
             }
         }

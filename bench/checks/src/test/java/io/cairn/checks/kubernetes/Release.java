@@ -68,6 +68,11 @@ final class Release implements Pod.Sources, AutoCloseable {
         Program helm = attempt(settings);
         assertEquals(0, helm.awaitExit(), () -> helm + "\n" + this);
         values.addAll(List.of(settings));
+        rollOut();
+    }
+
+    /** Replaces the outdated pods, and waits until all are ready. */
+    void rollOut() throws IOException {
         startAndStopPods();
         awaitReady();
         // A rolling update begins with the highest ordinal. Unlike Kubernetes, it does not wait for minReadySeconds.

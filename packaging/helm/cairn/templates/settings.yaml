@@ -1,0 +1,44 @@
+{{- if eq .Values.mode "group" }}
+{{- $name := include "cairn.name" . }}
+{{- /*
+A restart changes no shared user or directive, so this Job sets those that the release defines, with commands on the
+primary. It gets the file and the password options of the servers, and does not depend on how many pods are replaced yet.
+*/}}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  {{- include "cairn.metadata" (list . "settings" (printf "%s-settings" $name)) | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-upgrade,post-rollback
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+spec:
+  backoffLimit: 2
+  template:
+    metadata:
+      labels:
+        {{- include "cairn.selector" (list . "settings") | nindent 8 }}
+    spec:
+      {{- include "cairn.pod" (list . $name) | nindent 6 }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+      restartPolicy: Never
+      containers:
+        - name: settings
+          {{- include "cairn.container" (list . .Values.image .Values.toolResources (dict "volumeMounts" .Values.extraVolumeMounts)) | nindent 10 }}
+          command:
+            - cairn
+            - group
+            - apply
+            - --timeout=600
+            - --host={{ $name }}-0.{{ include "cairn.domain" (list . "node") }}
+            - --port={{ .Values.ports.client }}
+            - --delete-user=cairn-replica
+            {{- include "cairn.tlsOptions" . | nindent 12 }}
+            - /etc/cairn/cairn.conf
+            {{- if .Values.auth.enabled }}
+            - --
+            {{- include "cairn.passwords" . | nindent 12 }}
+            {{- include "cairn.replicationLogin" . | nindent 12 }}
+            {{- end }}
+{{- end }}
