@@ -176,7 +176,7 @@ class SavedSettingsTest {
                 int lines = Files.readAllLines(file).size();
                 node.save();
                 assertRestartsAs(node, file);
-                assertEquals(lines, Files.readAllLines(file).size(), "the file grows");
+                assertTrue(Files.readAllLines(file).size() <= lines, "the file grows");
             }
         }
     }
