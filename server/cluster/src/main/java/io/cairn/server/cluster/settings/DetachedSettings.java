@@ -115,6 +115,6 @@ public final class DetachedSettings implements SettingsOwner {
 
     /** Says in INFO whether the settings still apply. */
     public void addTo(InfoSection.Fields fields) {
-        SettingsComparison.addSource(fields, settings);
+        settings.addTo(fields);
     }
 }

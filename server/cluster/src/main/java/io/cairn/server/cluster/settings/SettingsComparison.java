@@ -117,7 +117,7 @@ public final class SettingsComparison {
         if (sharing == null) {
             return;
         }
-        addSource(fields, sharing.settings);
+        sharing.settings.addTo(fields);
         addIfAny(fields, "group_settings_local", sharing.obstacle());
         if (!isSharing()) {
             return;
@@ -131,15 +131,6 @@ public final class SettingsComparison {
                     "group_not_sharing",
                     select(others, other -> !other.settings().isSharing()));
         }
-    }
-
-    /** Adds where the users and directives come from, and which of them differ from that source. */
-    static void addSource(InfoSection.Fields fields, SharedSettings settings) {
-        fields.add(
-                "group_settings_source",
-                settings.isSharing() ? "group" : settings.document().hasValues() ? "former_group" : "files");
-        addIfAny(fields, "group_settings_rejected", SharedSettings.names(settings.live.rejected));
-        addIfAny(fields, "group_settings_rescued", SharedSettings.names(settings.rescued));
     }
 
     /** A node that is still loading has no digest of its users, and has reported nothing else either. */

@@ -9,6 +9,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
+import io.cairn.server.info.InfoSection;
 import io.cairn.server.settings.Setting;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -196,6 +197,17 @@ public final class SharedSettings {
                 .filter(setting -> isShared(setting) && now.value(setting) == null)
                 .forEach(changed::add);
         return List.copyOf(changed);
+    }
+
+    /** Adds to INFO where the users and directives come from, and which of them differ from that source. */
+    void addTo(InfoSection.Fields fields) {
+        fields.add("group_settings_source", isSharing ? "group" : document.hasValues() ? "former_group" : "files");
+        if (!live.rejected.isEmpty()) {
+            fields.add("group_settings_rejected", names(live.rejected));
+        }
+        if (!rescued.isEmpty()) {
+            fields.add("group_settings_rescued", names(rescued));
+        }
     }
 
     /** The first few names, in a form that is safe in INFO, errors and the log. */

@@ -128,6 +128,9 @@ class ProcedureSequencesIT {
         for (String command : List.of("SET key 1", "CONFIG SET slowlog-max-len 7", "ACL DELUSER former")) {
             group.run(group.primary(), command);
         }
+        for (Machine machine : machines) {
+            group.run(machine, "CONFIG SET cluster-bus-port-protected-mode no"); // that release cannot log in
+        }
         Collections.reverse(machines);
         for (Program program : List.of(previous, Program.IN_PROCESS)) {
             group.program(program);
