@@ -8,6 +8,8 @@ package io.cairn.engine.rows;
 public enum PointReaderState {
     /** The reader is in use. */
     RUNNING,
+    /** The store has only just been opened, and needs the reader. */
+    STARTING,
     /** The page cache can hold the store, and direct reads would bypass it. */
     STORE_FITS_MEMORY,
     /** The configuration rules out direct reads, or has no row cache. */

@@ -43,7 +43,7 @@ class NativeLibrariesIT {
                             .start();
                     Jedis reader = new Jedis(replica.host(), replica.port(), TIMEOUT_MILLIS)) {
                 while (!reader.info("replication").contains("master_link_status:up")
-                        || reader.info("rows").contains("point_reader_state:store_fits_memory")) {
+                        || reader.info("rows").contains("point_reader_state:starting")) {
                     Thread.sleep(20);
                 }
                 for (int key = 0; key < KEYS; key++) {

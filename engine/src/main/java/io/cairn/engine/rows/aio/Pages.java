@@ -9,7 +9,9 @@ import java.nio.ByteOrder;
  * Anonymous memory that is aligned to a page, and takes no physical memory until it is written. Unlike a direct buffer,
  * it can be returned to the system at once, even while other threads read it.
  *
- * <p><i>Thread-safe.</i> No thread may access its buffer after {@link #close}.
+ * <p>No thread may access its buffer after {@link #close}.
+ *
+ * <p><i>Thread-safe.</i>
  */
 public final class Pages implements AutoCloseable {
     /** Memory of at least this size uses huge pages where the system offers them, because it is read at random. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The reads that one thread has in flight, with their buffers. The thread {@linkplain #add adds} reads,
  * {@linkplain #submit submits} them together, and {@linkplain #reap reaps} those that have ended. Submitting can block.
  *
- * <p><i>Confined to that thread</i>, except for {@link #wake}.
+ * <p><i>Confined to that thread, except for {@link #wake}.</i>
  *
  * @param <T> what the caller associates with a read
  */

@@ -9,18 +9,27 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to that thread.</i>
  */
 final class Block {
+    /** Memory in which other threads replace old blocks. */
+    interface Ring {
+        /** Whether all that the caller has read from the record at this position was valid. */
+        boolean has(long position);
+
+        /** Whether a block that is in use should be added again, because it will soon be replaced. */
+        boolean isOld(long position);
+    }
+
     private static final int LINE_BYTES = 64;
     static final int MAX_TOUCHED_BYTES = 5 << 10;
 
     private ByteBuffer buffer = ByteBuffer.allocate(0);
     private int at;
     private int bytes;
-    private @Nullable BlockRing ring;
+    private @Nullable Ring ring;
     private long position;
     private int unused; // keeps the touches from being optimized away
 
     /** @param inRing the ring that may replace the bytes, or null if they belong to this thread */
-    void set(ByteBuffer memory, int from, int length, @Nullable BlockRing inRing, long atPosition) {
+    void set(ByteBuffer memory, int from, int length, @Nullable Ring inRing, long atPosition) {
         buffer = memory;
         at = from;
         bytes = length;

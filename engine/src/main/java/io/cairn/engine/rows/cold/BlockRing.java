@@ -1,8 +1,8 @@
 package io.cairn.engine.rows.cold;
 
-import io.cairn.engine.rows.sst.BlockHandle;
-import io.cairn.engine.rows.aio.ReadQueue;
 import io.cairn.engine.rows.aio.Pages;
+import io.cairn.engine.rows.aio.ReadQueue;
+import io.cairn.engine.rows.sst.BlockHandle;
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i> No thread may use it after {@link #close}.
  */
-final class BlockRing implements AutoCloseable {
+final class BlockRing implements Block.Ring, AutoCloseable {
     static final int CHUNK_BYTES = Pages.HUGE_BYTES;
 
     /** With its trailer, such a block fits into one read. */
@@ -77,14 +77,14 @@ final class BlockRing implements AutoCloseable {
         return false;
     }
 
-    /** Whether all that the caller has read from the record at this position was valid. */
-    boolean has(long position) {
+    @Override
+    public boolean has(long position) {
         VarHandle.acquireFence();
         return position >= start;
     }
 
-    /** Whether a block that is in use should be added again, because it will soon be replaced. */
-    boolean isOld(long position) {
+    @Override
+    public boolean isOld(long position) {
         int max = maxChunks;
         return max >= MIN_RENEWING_CHUNKS && end - position > (long) (max - 1 - max / OLD_PART) * CHUNK_BYTES;
     }

@@ -34,9 +34,9 @@ final class PointBatch implements LoadedKeys {
         return done;
     }
 
-    PointLookup begin(KeyLookup key) {
+    /** Records that a lookup has begun. */
+    void begun() {
         unfinished++;
-        return new PointLookup(key, this);
     }
 
     /** Records that a lookup has ended, and returns whether it was the last. */

@@ -56,9 +56,9 @@ final class PointReaderKeeper {
         this.isEnabled = hasRowCache
                 && Switch.POINT_READS.isOn()
                 && (readsDirectly || configured.directReads() == DirectReads.AUTO);
-        this.state = !isEnabled
-                ? PointReaderState.DISABLED
-                : IS_SUPPORTED ? PointReaderState.STORE_FITS_MEMORY : PointReaderState.UNSUPPORTED_PLATFORM;
+        PointReaderState first = readsDirectly ? PointReaderState.STARTING : PointReaderState.STORE_FITS_MEMORY;
+        this.state =
+                !isEnabled ? PointReaderState.DISABLED : IS_SUPPORTED ? first : PointReaderState.UNSUPPORTED_PLATFORM;
     }
 
     /** Returns the reader, or null if it does not run. It may be closed at any time. */

@@ -179,7 +179,8 @@ final class PointThread {
         active.add(batch);
         for (KeyLookup key : batch.keys()) {
             if (key != null) {
-                ready.add(batch.begin(key));
+                batch.begun();
+                ready.add(new PointLookup(key, batch));
             }
         }
         return true;

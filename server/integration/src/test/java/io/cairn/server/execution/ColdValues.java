@@ -58,7 +58,9 @@ final class ColdValues {
     }
 
     static void awaitReader(RespClient client) throws IOException {
-        Await.await("the point reader has been started", () -> !state(client).equals("store_fits_memory"));
+        Await.await(
+                "the point reader has been started",
+                () -> !List.of("starting", "store_fits_memory").contains(state(client)));
         String state = state(client);
         assumeTrue(
                 !List.of("no_aio", "no_direct_io", "unsupported_platform").contains(state),
