@@ -126,6 +126,7 @@ public final class Failover {
 
     private void end(String reason) {
         state(State.NONE, reason);
+        replication.feeds().all().forEach(feed -> feed.successor(false));
         replication.feeds().quiet(false);
         clients.hold(false);
     }
@@ -157,6 +158,9 @@ public final class Failover {
             boolean isTarget = request.host() == null
                     ? !feed.isCorrupt() && (!committed.isActive() || feed.eligibility() == Eligibility.ELIGIBLE)
                     : feed.isAt(request.host(), request.port());
+            if (isTarget && request.host() != null && committed.lacksReplicas()) {
+                feed.successor(true); // nothing will commit the end of the WAL
+            }
             if (isTarget
                     && feed.hello().canTakeOver()
                     && feed.state() == ReplicaFeed.State.ONLINE

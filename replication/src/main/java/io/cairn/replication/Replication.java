@@ -117,6 +117,7 @@ public final class Replication {
         this.isManaged = isManaged;
         this.refusing = new RefusingReplicas(engine.clock());
         feeds.reportTo(leader);
+        feeds.horizon().inGroup(() -> voter.state().isSynchronous());
         feeds.relayOffset(catchUp::primaryOffset);
         engine.context()
                 .admission()

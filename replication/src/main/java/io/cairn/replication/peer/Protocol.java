@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   0  releases up to 1.3
  *   1  releases 1.4 and 1.5, see {@link UnnumberedProtocol}
- *   2  release 2.0: the number itself, the IDs of data sets, and the login on the bus
+ *   2  release 2.0: the number itself, the IDs of data sets, the login on the bus, and {@link SideMessage#COMMITTED}
  * </pre>
  *
  * <p>A release works with the previous one. Of two nodes, the newer one therefore uses only what the other's number includes,
@@ -27,6 +27,9 @@ public final class Protocol {
 
     /** The number of the previous release. */
     public static final int OLDEST = 1;
+
+    /** The first number that includes {@link SideMessage#COMMITTED}. */
+    public static final int REPORTS_COMMITS = 2;
 
     private static final String PREVIOUS_RELEASE = "1.5";
 

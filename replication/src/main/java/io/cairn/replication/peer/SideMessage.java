@@ -23,6 +23,8 @@ public enum SideMessage {
     ROWS("ROWS"),
     /** The number of a read probe. */
     PROBE("PROBE "),
+    /** The committed offset: -1 if it is unknown, or the largest long if writes do not wait for replicas. */
+    COMMITTED("COMMITTED "),
     /** The primary's report in the failover protocol. */
     ANNOUNCEMENT("");
 

@@ -115,9 +115,12 @@ public final class PsyncAdmission {
         if (!ids.contains("?")) {
             ids.addAll(hello.ids());
         }
-        Resync resync =
-                Resync.decide(ids, offset, identity, wal.start(), feed.limit()).unlessCorrupt(wal.intactFrom());
+        Resync resync = Resync.decide(ids, offset, identity, wal.start(), feed.available())
+                .unlessCorrupt(wal.intactFrom());
         String retryReason = reasonToWithhold(hello, resync, offset);
+        if (retryReason == null && resync.reason() == Resync.Reason.PREVIOUS_ID) {
+            retryReason = reasonToKeepId(feed);
+        }
         if (retryReason == null && !resync.partial()) {
             retryReason = reasonToWait(resync, feed, wal);
         }
@@ -236,6 +239,16 @@ public final class PsyncAdmission {
             case LEADING -> primary.hasCompleteWal() || !isOther || resync.partial() || offset <= 1;
         };
         return mayServe ? null : "This primary is waiting to hear from the replicas that count for min-replicas-to-ack";
+    }
+
+    /**
+     * Returns why a replica must not adopt this node's replication ID yet, or null if it may. Redis offers only its latest
+     * ID, and a successor is certain to know this one only after the first commit under it.
+     */
+    private @Nullable String reasonToKeepId(ReplicaFeed feed) {
+        return feed.committedLimit() == CommitHorizon.UNKNOWN && feeds.horizon().isInGroup()
+                ? "This node is waiting for the first commit of its primary's replication ID"
+                : null;
     }
 
     /** Returns why a full resync would be pointless right now, or null if it can start. */
@@ -357,6 +370,14 @@ public final class PsyncAdmission {
                         engine, lease.checkpoint(), feed.hello(), failedFileReads.remove(feed.name())));
             }
             long offset = lease.checkpoint().state().offset();
+            boolean isForFile = feed.hello().rdbOnly() && !isPsync; // Like SAVE, it must work without a quorum.
+            if (!isForFile && offset > feed.committedLimit()) {
+                SharedCheckpoints.Lease held = lease;
+                onPeerThread(
+                        feed,
+                        () -> feed.holdUntilCommitted(held, () -> fullResync(feed, isPsync, held, start, reason)));
+                return;
+            }
             output = new SnapshotOutput(
                     feed.peer(),
                     settings.get().timeoutMillis(),

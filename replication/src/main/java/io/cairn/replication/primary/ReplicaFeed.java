@@ -8,6 +8,7 @@ import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
@@ -33,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * the checkpoint onwards, because writes made while a snapshot is sent and loaded must be streamed after it. WAL data
  * from before this node started is verified first, one segment ahead, on another thread.
  *
+ * <p>A replica that takes no part in the failover protocol cannot roll back, so it gets a snapshot and the WAL only up to
+ * the {@link CommitHorizon}.
+ *
  * <p>The accessors marked as readable by all threads may be called from any thread.
  *
  * <p><i>Confined to the connection's thread.</i>
@@ -57,6 +61,9 @@ public final class ReplicaFeed {
             return infoName;
         }
     }
+
+    /** A snapshot that is sent once its offset is committed. */
+    private record HeldSnapshot(long offset, Runnable send) {}
 
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFeed.class);
     private static final int REGION_BYTES = 512 << 10;
@@ -84,6 +91,9 @@ public final class ReplicaFeed {
     private final RecordBoundaries boundaries;
     private final FeedHeartbeats heartbeats;
     private final FeedMessages messages;
+    private final @Nullable FeedHorizon horizon;
+    private volatile boolean isSuccessor;
+    private volatile @Nullable HeldSnapshot heldSnapshot;
     private final @Nullable FeedDocument document;
     private final @Nullable HintLog hintLog;
     private @Nullable FeedHints hints;
@@ -116,6 +126,9 @@ public final class ReplicaFeed {
         this.boundaries = new RecordBoundaries(wal, this::limit);
         this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
         this.messages = new FeedMessages(peer, boundaries);
+        this.horizon = hello.heartbeats() && hello.protocol() >= Protocol.REPORTS_COMMITS && !hello.isFetching()
+                ? new FeedHorizon(peer, boundaries, feeds.horizon())
+                : null;
         SharedDocument shared = feeds.messages().document();
         QuorumHello member = hello.quorumHello();
         this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
@@ -244,8 +257,37 @@ public final class ReplicaFeed {
      * The position up to which the WAL may be sent. A candidate gets all of it, because it fetches up to the end that
      * this node has reported, and a commit that hangs here must not keep it from taking over.
      */
-    long limit() {
+    long available() {
         return hello.isFetching() ? wal.end() : wal.replicable();
+    }
+
+    /** The part of what is {@link #available} that may be sent now. */
+    private long limit() {
+        return Math.min(available(), committedLimit());
+    }
+
+    /** The {@link CommitHorizon} if it applies to this replica, and otherwise no limit. */
+    long committedLimit() {
+        return hello.quorumHello() != null || isSuccessor
+                ? CommitHorizon.UNLIMITED
+                : feeds.horizon().forReplicas();
+    }
+
+    /** Sets whether the replica is about to take over, so that it needs uncommitted bytes too. Any thread may call this. */
+    public void successor(boolean is) {
+        if (isSuccessor != is) {
+            isSuccessor = is;
+            horizonMoved();
+        }
+    }
+
+    /** Signals that the {@link CommitHorizon} has changed. May be called from any thread. */
+    void horizonMoved() {
+        if (heldSnapshot != null) {
+            peer.execute(this::releaseSnapshot);
+        } else if (hello.quorumHello() == null) {
+            wake();
+        }
     }
 
     PeerChannel peer() {
@@ -296,6 +338,25 @@ public final class ReplicaFeed {
     void hold(SharedCheckpoints.Lease held) {
         lease = held;
         token = held.token();
+    }
+
+    /** Takes responsibility for a lease, and runs a task that sends its snapshot once that is committed. */
+    void holdUntilCommitted(SharedCheckpoints.Lease held, Runnable send) {
+        if (state == State.CLOSED) {
+            held.close();
+            return;
+        }
+        hold(held);
+        heldSnapshot = new HeldSnapshot(held.checkpoint().state().offset(), send);
+        releaseSnapshot();
+    }
+
+    private void releaseSnapshot() {
+        HeldSnapshot held = heldSnapshot;
+        if (held != null && state == State.WAIT_SNAPSHOT && held.offset() <= committedLimit()) {
+            heldSnapshot = null;
+            feeds.runBlocking(held.send());
+        }
     }
 
     /**
@@ -391,6 +452,9 @@ public final class ReplicaFeed {
     public void onHeartbeat(long heartbeatToken, long timeoutMillis) {
         if (hello.heartbeats() && state == State.ONLINE) {
             heartbeats.received(heartbeatToken, timeoutMillis);
+            if (horizon != null) {
+                horizon.repeat();
+            }
             pump();
         }
     }
@@ -457,7 +521,11 @@ public final class ReplicaFeed {
      * thread.
      */
     void awaitSent(long target) {
-        if (state == State.ONLINE && pumpedTo < target && peer.isLocal() && !peer.isCurrentThread()) {
+        if (state == State.ONLINE
+                && pumpedTo < target
+                && peer.isLocal()
+                && !peer.isCurrentThread()
+                && target <= committedLimit()) {
             wake(); // after a sync, the caller may have been notified before this feed
             pumps.await(() -> pumpedTo < target);
         }
@@ -475,7 +543,7 @@ public final class ReplicaFeed {
         if (from == null) {
             return;
         }
-        @Nullable MessageSource[] sources = {document, quorum, messages, heartbeats, hints};
+        @Nullable MessageSource[] sources = {document, quorum, horizon, messages, heartbeats, hints};
         try {
             while (peer.isWritable()) {
                 verifyAhead(from);
@@ -539,11 +607,17 @@ public final class ReplicaFeed {
             keepaliveMillis = nowMillis;
             peer.send("\n");
         }
+        releaseSnapshot(); // The horizon also moves without a commit, when the primary stops waiting for replicas.
+        if (state == State.ONLINE && (horizon == null ? pumpedTo < limit() : horizon.request())) {
+            pump();
+        }
         boolean expectsAck = state == State.ONLINE || state == State.WAIT_ACK;
         if (expectsAck && nowMillis - lastReceivedMillis > timeoutMillis) {
             drop("no acknowledgement for " + timeoutMillis + " ms");
         } else if (state == State.ONLINE && heartbeats.isDead(lastReceivedMillis, nowMillis)) {
             drop("no heartbeat for " + heartbeats.timeoutMillis() + " ms");
+        } else if (heldSnapshot != null && nowMillis - startedMillis > timeoutMillis) {
+            drop("the snapshot has writes that too few replicas have confirmed for min-replicas-to-ack");
         } else if (feeds.isRemovedMember(hello)) {
             drop("the group has removed the replica");
         } else if (state == State.SEND_SNAPSHOT) {

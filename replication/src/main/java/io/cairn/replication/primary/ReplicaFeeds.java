@@ -53,6 +53,7 @@ public final class ReplicaFeeds {
     private final Clock clock;
     private final SharedCheckpoints checkpoints;
     private final SnapshotThrottle throttle;
+    private final CommitHorizon horizon;
     private final CopyOnWriteArrayList<ReplicaFeed> feeds = new CopyOnWriteArrayList<>();
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
@@ -84,6 +85,8 @@ public final class ReplicaFeeds {
         this.checkpoints = new SharedCheckpoints(engine, settings, snapshots);
         this.throttle = new SnapshotThrottle(settings, clock);
         this.batch = new CommittableBatch(engine.context(), true);
+        this.horizon = new CommitHorizon(engine);
+        engine.context().committed().onOffset(() -> feeds.forEach(ReplicaFeed::horizonMoved));
     }
 
     /** Lets the replicas that connect from now on take part in the failover protocol. */
@@ -100,6 +103,11 @@ public final class ReplicaFeeds {
     /** The offset that includes all writes that this node can send, or is about to receive. */
     public long newestOffset() {
         return Math.max(engine.wal().replicable(), engine.isReplica() ? upstreamOffset.getAsLong() : 0);
+    }
+
+    /** The offset up to which the WAL is committed. */
+    public CommitHorizon horizon() {
+        return horizon;
     }
 
     /** Makes the senders of snapshots slow down while the condition holds. */

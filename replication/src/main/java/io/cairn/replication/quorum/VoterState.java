@@ -24,6 +24,11 @@ public record VoterState(
     /** The state of a node that is in no group. */
     public static final VoterState NONE = new VoterState(null, Epoch.NONE, null, UNLIMITED, true, null);
 
+    /** Whether the node is in a group whose writes wait for replicas, as far as it knows. */
+    public boolean isSynchronous() {
+        return group != null && (membership == null || membership.isSynchronous());
+    }
+
     /** Returns the state after an event that may have shortened the WAL. */
     public VoterState withLostTail() {
         return new VoterState(group, fence, membership, maxOffset, true, shard);

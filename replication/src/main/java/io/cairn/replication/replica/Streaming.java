@@ -1,8 +1,10 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.platform.time.Clock;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.quorum.Voter;
 import java.io.IOException;
@@ -28,6 +30,7 @@ final class Streaming {
     private final Backpressure backpressure;
     private @Nullable LinkStream stream;
     private @Nullable OffsetQuery query;
+    private boolean reportsCommits; // whether the primary sends its committed offset
 
     Streaming(LinkContext context, LinkConnection link, CatchUp catchUp, Voter voter) {
         this.context = context;
@@ -45,6 +48,7 @@ final class Streaming {
     void negotiated(Handshake completed) {
         acknowledgements.connected(completed);
         link.timeout.connected(completed.answersHeartbeats());
+        reportsCommits = completed.answersHeartbeats() && completed.protocol() >= Protocol.REPORTS_COMMITS;
     }
 
     /** Sets the offset that this node must reach to have caught up. */
@@ -71,6 +75,9 @@ final class Streaming {
     /** Opens the stream at this node's offset, and enters the state CONNECTED. */
     void open(String reason) throws IOException {
         int attempt = link.attempt();
+        engine.context()
+                .committed()
+                .upstream(reportsCommits ? CommittedOffset.UNREPORTED : CommittedOffset.UNSUPPORTED);
         boolean hasQuorumMessages = link.quorum.online(link.channel());
         stream = LinkStream.open(
                 context,
@@ -145,8 +152,17 @@ final class Streaming {
                 SideMessage.DOCUMENT, link.document::take,
                 SideMessage.NAMED, context.messages()::deliver,
                 SideMessage.HEARTBEAT, this::answered,
+                SideMessage.COMMITTED, this::committed,
                 SideMessage.PROBE, link.quorum::probed,
                 SideMessage.ANNOUNCEMENT, link.quorum::announced);
+    }
+
+    private void committed(String text) {
+        try {
+            engine.context().committed().upstream(Math.max(-1, Long.parseLong(text)));
+        } catch (NumberFormatException e) {
+            throw new ProtocolException("invalid committed offset: " + e.getMessage());
+        }
     }
 
     private void answered(String text) {

@@ -31,6 +31,12 @@ public final class CommittedOffset {
     /** The error reply to a write while too few replicas are available. */
     public static final String NOREPLICAS = "NOREPLICAS Not enough good replicas to write.";
 
+    /** The {@link #upstream} offset of a replica whose primary has not reported one yet. */
+    public static final long UNREPORTED = Long.MIN_VALUE;
+
+    /** The {@link #upstream} offset of a replica whose primary never reports one. */
+    public static final long UNSUPPORTED = Long.MIN_VALUE + 1;
+
     private static final Logger LOG = LoggerFactory.getLogger(CommittedOffset.class);
 
     /**
@@ -51,6 +57,7 @@ public final class CommittedOffset {
 
     private final PendingKeys keys;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> offsetListeners = new CopyOnWriteArrayList<>();
     private final ReadProbes probes = new ReadProbes(this::isActive, this::notifyListeners);
     private boolean primary = true; // guarded by this
     private Tail tail = keyspace -> null; // guarded by this
@@ -61,6 +68,7 @@ public final class CommittedOffset {
     private volatile boolean active;
     private volatile boolean available;
     private volatile long offset;
+    private volatile long upstream = UNREPORTED;
     private volatile long committed; // the highest ticket that is not pending
     private volatile long latest; // the ticket of the last write
     private volatile long everything; // the ticket that all reads depend on
@@ -115,18 +123,41 @@ public final class CommittedOffset {
      * and so is every offset on a replica. The call is cheap, and the listeners run on the calling thread.
      */
     public void advance(long upTo) {
+        boolean isHigher;
+        boolean releases;
         synchronized (this) {
             if (!primary || upTo < offset) {
                 return;
             }
+            isHigher = upTo > offset;
             offset = upTo;
-            boolean releases = hasPending() || isPending(reserved);
+            releases = hasPending() || isPending(reserved);
             committed = Math.max(committed, base + upTo);
-            if (!releases) {
-                return;
-            }
         }
-        notifyListeners();
+        if (releases) {
+            notifyListeners();
+        }
+        if (isHigher) {
+            offsetListeners.forEach(Runnable::run);
+        }
+    }
+
+    /** On a replica, records what its primary has reported about its committed offset. */
+    public void upstream(long reported) {
+        if (upstream != reported) {
+            upstream = reported;
+            offsetListeners.forEach(Runnable::run);
+        }
+    }
+
+    /** Returns the last report of this replica's primary. A change of the role or the keyspace resets it. */
+    public long upstream() {
+        return upstream;
+    }
+
+    /** Registers a listener that is called after {@link #offset} has risen or {@link #upstream} has changed. */
+    public void onOffset(Runnable listener) {
+        offsetListeners.add(listener);
     }
 
     /** Returns the committed offset, which is 0 after a start or a role change until the first {@link #advance}. */
@@ -220,6 +251,7 @@ public final class CommittedOffset {
             primary = isPrimary;
             active = isPrimary && required > 0;
             offset = 0;
+            upstream = UNREPORTED;
             base = committed + 1 - end;
             if (active && end > 0) {
                 int[] hashes = tailHashes.get();
