@@ -37,12 +37,19 @@ import org.jspecify.annotations.Nullable;
  *     all synced
  * @param offset the end of the WAL at a clean shutdown, and otherwise 0
  */
-record QuorumFile(String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
+public record QuorumFile(
+        String node, String stamp, @Nullable String bootId, long offset, VoterState state) {
     private static final String NAME = "quorum";
     private static final String MARKER = "quorum.id";
     private static final String FORMAT = "cairn-quorum ";
     private static final String VERSION = "1";
     private static final String SYNCED = "-";
+
+    /** Whether the node of a data directory is in a group whose writes wait for replicas. */
+    public static boolean isSynchronous(Path directory) throws IOException {
+        QuorumFile file = read(directory);
+        return file != null && file.state().isSynchronous();
+    }
 
     /** Reads the file, or returns null if there is none. */
     static @Nullable QuorumFile read(Path directory) throws IOException {

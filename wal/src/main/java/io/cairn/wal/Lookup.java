@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 final class Lookup {
     /**
      * A record boundary or segment base, and the database that is selected in the stream at that position (-1 if none).
+     *
+     * @param base the base of its segment
+     * @param index the number of that segment's records before it
      */
-    record Boundary(long position, int db) {}
+    record Boundary(long position, int db, long base, long index) {}
 
     private final SegmentList segments;
     private final Pins pins;
@@ -57,11 +60,11 @@ final class Lookup {
                 long index = entries.search(position + 1, segment.entries());
                 if (index > 0) {
                     entries.entry(index - 1);
-                    return new Boundary(entries.end(), entries.db());
+                    return new Boundary(entries.end(), entries.db(), segment.base(), index);
                 }
             }
         }
-        return new Boundary(segment.base(), segment.header().db());
+        return new Boundary(segment.base(), segment.header().db(), segment.base(), 0);
     }
 
     long millisAt(long position) throws IOException {

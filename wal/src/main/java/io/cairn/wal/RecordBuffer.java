@@ -12,16 +12,30 @@ import java.util.zip.CRC32C;
  * <p><i>Confined to the thread that created it.</i>
  */
 final class RecordBuffer {
-    private static final int WINDOW_BYTES = 256 << 10;
+    static final int WINDOW_BYTES = 256 << 10;
 
     private final OpenFile file;
     private final CRC32C crc = new CRC32C();
-    private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+    private final ByteBuffer window;
     private long windowStart;
     private int windowLength;
 
     RecordBuffer(OpenFile file) {
+        this(file, WINDOW_BYTES);
+    }
+
+    RecordBuffer(OpenFile file, int windowBytes) {
         this.file = file;
+        this.window = ByteBuffer.allocate(windowBytes);
+    }
+
+    /** Fills a buffer with the bytes from {@code start} on. Returns false, and copies nothing, unless all are buffered. */
+    boolean copy(long start, ByteBuffer into) {
+        if (start < windowStart || start + into.remaining() > windowStart + windowLength) {
+            return false;
+        }
+        into.put(window.array(), (int) (start - windowStart), into.remaining());
+        return true;
     }
 
     /** Verifies the bytes [start, start + length) against a checksum. The range may be larger than the buffer. */
@@ -41,7 +55,7 @@ final class RecordBuffer {
     int checksum(long start, long length) throws IOException {
         crc.reset();
         for (long at = start, left = length; left > 0; ) {
-            int chunk = (int) Math.min(left, WINDOW_BYTES);
+            int chunk = (int) Math.min(left, window.capacity());
             crc.update(bytes(at, chunk));
             at += chunk;
             left -= chunk;

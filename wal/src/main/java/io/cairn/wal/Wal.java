@@ -63,6 +63,9 @@ public final class Wal implements CommitLog {
     /** The number of full, unsynced segments at which writers should stall. */
     private static final int MAX_ROLLED = 4;
 
+    /** The end of the WAL that is probably still in the page cache. */
+    private static final long CACHED_BYTES = 256 << 20;
+
     private final Directory directory;
     private final Closeable lock;
     private final String bootId;
@@ -380,6 +383,18 @@ public final class Wal implements CommitLog {
     /** Like {@link #reader(long)}, but reads only up to a limit such as {@link #replicable}. */
     public WalReader reader(long position, LongSupplier limit) throws IOException {
         return new WalReader(this, position, limit);
+    }
+
+    /**
+     * Opens a cursor before the record that contains the byte after {@code position}. It pins nothing. Far behind the end it
+     * bypasses the page cache, from which it would displace data that is read more than once.
+     *
+     * @throws WalTruncatedException if the position is below {@link #start}
+     */
+    public WalCursor cursor(long position) throws IOException {
+        Lookup.Boundary boundary = lookup.boundaryBefore(position);
+        long backlog = end() - boundary.position();
+        return WalCursor.at(backlog > CACHED_BYTES ? directory.withoutCache() : directory, boundary, backlog);
     }
 
     /**

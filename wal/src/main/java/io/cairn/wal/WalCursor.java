@@ -2,7 +2,6 @@ package io.cairn.wal;
 
 import io.cairn.platform.files.Directory;
 import io.cairn.platform.files.OpenFile;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
@@ -21,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-public final class WalCursor implements Closeable {
+public final class WalCursor implements RecordCursor {
     /**
      * What the identity file and the file names tell about a WAL.
      *
@@ -79,6 +78,8 @@ public final class WalCursor implements Closeable {
     private long end;
     private long millis;
     private int checksum;
+    private boolean isVerified;
+    private int bufferBytes = RecordBuffer.WINDOW_BYTES;
     private int dbBefore;
     private int dbAfter = -1;
 
@@ -90,12 +91,28 @@ public final class WalCursor implements Closeable {
         this.end = base;
     }
 
+    /** Opens a cursor before the record at a boundary. Its buffers are sized for reading about that many bytes. */
+    static WalCursor at(Directory directory, Lookup.Boundary boundary, long expectedBytes) throws IOException {
+        WalCursor cursor = new WalCursor(directory, WalOptions.defaults(), boundary.position());
+        cursor.bufferBytes = (int) Math.min(RecordBuffer.WINDOW_BYTES, Math.max(4096, expectedBytes));
+        if (boundary.index() > 0) {
+            if (cursor.open(boundary.base()) == null) {
+                throw new WalTruncatedException(
+                        boundary.position(), Extent.of(directory).start());
+            }
+            cursor.index = boundary.index();
+            cursor.dbAfter = boundary.db();
+        }
+        return cursor;
+    }
+
     /**
      * Moves to the next record, without reading its bytes. Returns false if there is none yet; the call can be repeated.
      *
      * @throws WalTruncatedException if the record has been deleted by retention
      * @throws CorruptWalException if the record is missing although the WAL continues
      */
+    @Override
     public boolean next() throws IOException {
         if (advance()) {
             return true;
@@ -135,6 +152,7 @@ public final class WalCursor implements Closeable {
             return false;
         }
         index++;
+        isVerified = false;
         start = end;
         end = entries.end();
         millis = entries.millis();
@@ -160,7 +178,8 @@ public final class WalCursor implements Closeable {
             }
             OpenFile log = directory.openRead(SideFormat.logName(base));
             close();
-            segment = new OpenSegment(base, new SideReader(side, base, 1024), log, new RecordBuffer(log));
+            segment = new OpenSegment(
+                    base, new SideReader(side, base, bufferBytes / 256), log, new RecordBuffer(log, bufferBytes));
             side = null;
             index = 0;
             dbAfter = header.db();
@@ -187,16 +206,18 @@ public final class WalCursor implements Closeable {
      *
      * @throws CorruptWalException if the record is corrupt
      */
+    @Override
     public boolean verify() throws IOException {
         OpenSegment open = Objects.requireNonNull(segment, "no current record");
         RecordBuffer.Found found = open.records.find(start - open.base, end - start, checksum);
         if (found != RecordBuffer.Found.VALID) {
             // The buffer may hold bytes of an append that was rolled back, or of a tail that a restart truncated.
-            open = new OpenSegment(open.base, open.entries, open.log, new RecordBuffer(open.log));
+            open = new OpenSegment(open.base, open.entries, open.log, new RecordBuffer(open.log, bufferBytes));
             segment = open;
             found = open.records.find(start - open.base, end - start, checksum);
         }
         if (found == RecordBuffer.Found.VALID) {
+            isVerified = true;
             return true;
         }
         String defect = found == RecordBuffer.Found.TRUNCATED ? "is truncated" : "fails its checksum";
@@ -209,11 +230,13 @@ public final class WalCursor implements Closeable {
         return false;
     }
 
-    /** Fills the buffer with bytes of the current record from a WAL position onwards, up to the end of the record. */
+    @Override
     public void read(ByteBuffer into, long position) throws IOException {
         OpenSegment open = Objects.requireNonNull(segment, "no current record");
         into.limit(into.position() + (int) Math.min(into.remaining(), end - position));
-        open.log.readFully(into, position - open.base);
+        if (!isVerified || !open.records.copy(position - open.base, into)) {
+            open.log.readFully(into, position - open.base);
+        }
         if (into.hasRemaining()) {
             throw new CorruptWalException(open.log.name(), start, "record is truncated");
         }
@@ -224,12 +247,12 @@ public final class WalCursor implements Closeable {
         return start;
     }
 
-    /** The position after the current record, at which the next one starts. */
+    @Override
     public long end() {
         return end;
     }
 
-    /** The time at which the current record was appended, in Unix milliseconds. */
+    @Override
     public long millis() {
         return millis;
     }

@@ -1,9 +1,10 @@
 package io.cairn.engine.inspect;
 
-import io.cairn.wal.WalCursor;
+import io.cairn.wal.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.Locale;
 
 /**
@@ -13,11 +14,11 @@ import java.util.Locale;
  * <p><i>Confined to the calling thread.</i>
  */
 public final class LoggedCommand {
-    private static final int BUFFER_BYTES = 64 << 10;
+    private static final int BUFFER_BYTES = 16 << 10;
     private static final int MAX_NAME_BYTES = 64;
 
     private final ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES).limit(0);
-    private final WalCursor record;
+    private final RecordCursor record;
     private long bufferStart;
     private long position;
     private long offset;
@@ -27,21 +28,23 @@ public final class LoggedCommand {
     private int unreadArguments;
     private int unreadBytes = -1; // of the current argument, or -1 before the first
     private int db;
+    private byte[] loggedName = {};
     private String name = "";
 
-    LoggedCommand(WalCursor record) {
+    /** Creates a cursor over whichever record is current. */
+    public LoggedCommand(RecordCursor record) {
         this.record = record;
     }
 
-    /** Moves before the first command of the cursor's current record. */
-    void beginRecord() {
+    /** Moves before the command at an offset of the current record, where the stream has selected a database. */
+    public void begin(long from, int selectedDb) {
         buffer.limit(0);
-        end = record.start();
-        db = record.db();
+        end = from;
+        db = selectedDb;
     }
 
     /** Moves to the next command, skipping keepalives. Returns false at the end of the record. */
-    boolean next() throws IOException {
+    public boolean next() throws IOException {
         for (position = end; position < record.end(); ) {
             offset = position;
             int first = nextByte();
@@ -50,7 +53,11 @@ public final class LoggedCommand {
                 firstArgument = position;
                 rewind();
                 nextArgument();
-                name = word().toUpperCase(Locale.ROOT);
+                byte[] next = read(MAX_NAME_BYTES);
+                if (!Arrays.equals(next, loggedName)) {
+                    loggedName = next;
+                    name = new String(next, StandardCharsets.ISO_8859_1).toUpperCase(Locale.ROOT);
+                }
                 if (name.equals("SELECT") && nextArgument()) {
                     String index = word();
                     require(index.matches("[0-9]{1,9}"));
@@ -76,6 +83,11 @@ public final class LoggedCommand {
         return offset;
     }
 
+    /** The WAL offset after the command. */
+    public long end() {
+        return end;
+    }
+
     /** The time at which this node appended the command, in Unix milliseconds. */
     public long millis() {
         return record.millis();
@@ -94,6 +106,13 @@ public final class LoggedCommand {
     /** The number of arguments, including the name. */
     public int count() {
         return count;
+    }
+
+    /** The start of the argument after the name, or an empty string. It moves to that argument. */
+    public String firstArgument() throws IOException {
+        rewind();
+        nextArgument();
+        return nextArgument() ? word() : "";
     }
 
     /** Moves before the first argument, which is the name. */

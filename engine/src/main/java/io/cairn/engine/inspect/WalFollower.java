@@ -21,9 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Reads the commands in the WAL of a data directory, which a server may be using. It takes no lock and writes nothing,
  * so the server does not retain the WAL for it.
  *
- * <p>Two events interrupt the sequence of offsets, and both are reported as notices. Retention may delete segments
- * before they are read; reading then continues at the new start. A full resync or a rollback replaces the WAL; reading
- * then continues where the histories part, or at the start of the new WAL.
+ * <p>Reading fails at a gap: if retention deletes segments before they are read, or if a full resync or a rollback replaces
+ * the WAL by one that does not continue what has been read. The message names the offset at which the WAL goes on.
  *
  * <p>The timestamps of records are not ordered, because the wall clock can step. A time range therefore filters the
  * side file entries of the whole WAL, and only an offset ends the reading.
@@ -65,6 +64,7 @@ public final class WalFollower implements Closeable {
     private WalIdentity identity; // as of the last look at the open WAL
     private long from;
     private long readTo; // the end of the last record that was read or skipped
+    private boolean hasRead;
     private boolean isInRecord;
     private boolean isFinished;
 
@@ -82,8 +82,8 @@ public final class WalFollower implements Closeable {
     /**
      * Opens the WAL of a data directory.
      *
-     * @param notices receives a sentence whenever commands are skipped or the WAL is replaced
-     * @throws IOException with cause and remedy if there is no readable WAL, or it ends before the first offset
+     * @param notices receives a sentence if the WAL does not reach back to the earliest time
+     * @throws IOException with cause and remedy if there is no readable WAL, or it lacks the first offset
      */
     public static WalFollower open(Path root, Range range, Consumer<String> notices) throws IOException {
         ReadableDirectory.requireRoot(root);
@@ -95,7 +95,12 @@ public final class WalFollower implements Closeable {
         }
         ReadableDirectory.requireFiles(location.path, "*");
         WalFollower follower = new WalFollower(data, range, notices, location);
-        follower.checkFirstOffset();
+        try {
+            follower.checkFirstOffset();
+        } catch (IOException e) {
+            follower.close();
+            throw e;
+        }
         if (range.fromMillis() > 0 && range.fromOffset() == Range.START) {
             follower.checkFirstTime();
         }
@@ -117,7 +122,7 @@ public final class WalFollower implements Closeable {
     private void checkFirstOffset() throws IOException {
         long start = wal.extent.start();
         if (from >= 0 && from < start) {
-            notices.accept("offset " + from + " is no longer retained; the WAL starts at offset " + start);
+            throw gap("offset " + from + " is no longer retained", start);
         } else if (from > wal.extent.lastBase()) {
             long end = end(wal);
             if (range.fromOffset() > end) {
@@ -125,6 +130,18 @@ public final class WalFollower implements Closeable {
                         "offset " + from + " is beyond the end of the WAL: give one from " + start + " to " + end);
             }
             from = Math.min(from, end);
+        }
+    }
+
+    private static GapException gap(String cause, long next) {
+        return new GapException(cause + "; the WAL continues at offset " + next);
+    }
+
+    private static final class GapException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        GapException(String message) {
+            super(message);
         }
     }
 
@@ -198,10 +215,13 @@ public final class WalFollower implements Closeable {
                 }
             } catch (WalTruncatedException e) {
                 if (!switchWal()) {
-                    notices.accept("retention deleted offsets " + e.requested() + " to " + e.start()
-                            + " before they were read");
+                    if (hasRead || range.fromOffset() != Range.START) {
+                        throw gap("retention deleted offset " + e.requested() + " before it was read", e.start());
+                    }
                     reopen(wal.location, e.start());
                 }
+            } catch (GapException e) {
+                throw e;
             } catch (IOException e) {
                 // The files of a replaced WAL disappear one by one, which looks like corruption.
                 if (!switchWal()) {
@@ -214,6 +234,7 @@ public final class WalFollower implements Closeable {
     private boolean nextRecordOfOpenWal() throws IOException {
         WalCursor records = wal.records;
         while (records.end() < range.toOffset() && records.next()) {
+            hasRead = true;
 
             if (records.end() > from
                     && records.millis() >= range.fromMillis()
@@ -222,7 +243,7 @@ public final class WalFollower implements Closeable {
                     return false;
                 }
                 readTo = records.end();
-                wal.command.beginRecord();
+                wal.command.begin(records.start(), records.db());
                 return true;
             }
             readTo = records.end();
@@ -258,9 +279,7 @@ public final class WalFollower implements Closeable {
         long common = Math.min(readTo, identity.commonEnd(extent.identity()));
         long position = Math.max(extent.start(), common);
         if (position != common || position != readTo) {
-            notices.accept("a full resync or a rollback replaced the WAL after offset " + readTo
-                    + "; continuing at offset " + position);
-            from = position;
+            throw gap("a full resync or a rollback replaced the WAL after offset " + readTo, position);
         }
         reopen(location, position);
         identity = extent.identity();

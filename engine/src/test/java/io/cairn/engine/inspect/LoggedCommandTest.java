@@ -40,13 +40,13 @@ final class LoggedCommandTest {
         try (WalCursor records = new WalCursor(FsDirectory.existing(path), WalOptions.defaults(), 0)) {
             LoggedCommand command = new LoggedCommand(records);
             assertTrue(records.next() && records.verify());
-            assertEquals(List.of("SELECT", "12", "set", "", "a\r\nb"), arguments(command));
+            assertEquals(List.of("SELECT", "12", "set", "", "a\r\nb"), arguments(command, records));
             assertEquals(12, command.db());
             int refused = 0;
             for (int i = 0; i < MUTATIONS; i++) {
                 assertTrue(records.next() && records.verify());
                 try {
-                    assertTrue(String.join("", arguments(command)).length() < records.end() - records.start());
+                    assertTrue(String.join("", arguments(command, records)).length() < records.end() - records.start());
                 } catch (IOException e) {
                     assertTrue(e.getMessage().endsWith("start at offset " + records.end()), e.getMessage());
                     refused++;
@@ -64,9 +64,9 @@ final class LoggedCommandTest {
         return ByteBuffer.wrap(random.nextBoolean() ? bytes : Arrays.copyOf(bytes, 1 + random.nextInt(bytes.length)));
     }
 
-    private static List<String> arguments(LoggedCommand command) throws IOException {
+    private static List<String> arguments(LoggedCommand command, WalCursor records) throws IOException {
         List<String> all = new ArrayList<>();
-        for (command.beginRecord(); command.next(); ) {
+        for (command.begin(records.start(), records.db()); command.next(); ) {
             while (command.nextArgument()) {
                 all.add(new String(command.read(Integer.MAX_VALUE), StandardCharsets.US_ASCII));
             }

@@ -2,6 +2,7 @@ package io.cairn.server.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
@@ -261,6 +262,10 @@ class LogIT {
         return keys;
     }
 
+    private static String gap(WalFollower follower) {
+        return assertThrows(IOException.class, () -> drain(follower)).getMessage();
+    }
+
     private static List<String> write(RespClient client, String prefix, int count) throws IOException {
         List<String> keys = IntStream.range(0, count).mapToObj(i -> prefix + i).toList();
         for (String key : keys) {
@@ -270,7 +275,7 @@ class LogIT {
     }
 
     @Test
-    void followsAcrossRollsRetentionAndFullResync() throws Exception {
+    void followsAcrossRollsAndFailsAtRetentionAndAtAFullResync() throws Exception {
         List<String> notices = new ArrayList<>();
         WalFollower.Range fromEnd = new WalFollower.Range(WalFollower.Range.END, Long.MAX_VALUE, 0, Long.MAX_VALUE);
         try (RunningServer server = RunningServer.start("--wal-segment-bytes", "60000");
@@ -296,17 +301,18 @@ class LogIT {
                 client.succeed("CONFIG", "SET", "wal-retention-bytes", 1);
                 client.succeed("SAVE");
                 Await.await("retention", () -> firstSegment(server.directory()) > read + 150_000);
-                List<String> rest = drain(follower);
-                assertEquals("missed9", rest.get(rest.size() - 1));
-                assertTrue(notices.get(0).startsWith("retention deleted offsets "), notices.toString());
-
-                notices.clear();
+                assertTrue(gap(follower).startsWith("retention deleted offset "));
+                CommandRun.of("log", server.directory(), "--from-offset", read)
+                        .exited(1)
+                        .assertOneLine("no longer retained", "continues at offset");
+                CommandRun.of("log", server.directory(), "--since", "1 day ago", "--key", "none")
+                        .exited(3)
+                        .assertOneLine("does not reach back");
+            }
+            try (WalFollower follower = WalFollower.open(server.directory(), fromEnd, notices::add)) {
                 client.succeed("REPLICAOF", "127.0.0.1", other.port());
                 Await.awaitInSync(primary, client);
-                List<String> replicated = write(primary, "replicated", 2);
-                Await.awaitInSync(primary, client);
-                assertEquals(replicated, drain(follower));
-                assertLinesMatch(List.of("a full resync or a rollback replaced the WAL .*"), notices);
+                assertTrue(gap(follower).startsWith("a full resync or a rollback replaced the WAL "));
             }
         }
     }

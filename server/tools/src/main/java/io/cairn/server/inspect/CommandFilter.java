@@ -83,8 +83,8 @@ final class CommandFilter {
     private static boolean removesUnnamedKeys(LoggedCommand command) throws IOException {
         return switch (command.name()) {
             case "FLUSHDB", "TRIMSLOTS" -> true;
-            case "CLUSTER" -> firstArgument(command).equalsIgnoreCase("FLUSHSLOT");
-            case "PING" -> firstArgument(command).startsWith(SlotControlRecord.DROPPED);
+            case "CLUSTER" -> command.firstArgument().equalsIgnoreCase("FLUSHSLOT");
+            case "PING" -> command.firstArgument().startsWith(SlotControlRecord.DROPPED);
             default -> false;
         };
     }
@@ -121,16 +121,9 @@ final class CommandFilter {
     private static boolean isNoise(LoggedCommand command) throws IOException {
         return switch (command.name()) {
             case "SELECT", "REPLCONF" -> true;
-            case "PING" -> !firstArgument(command).startsWith(RECORD_PREFIX);
+            case "PING" -> !command.firstArgument().startsWith(RECORD_PREFIX);
             default -> false;
         };
-    }
-
-    /** The start of the argument after the name, or an empty string. */
-    private static String firstArgument(LoggedCommand command) throws IOException {
-        command.rewind();
-        command.nextArgument(); // the name
-        return command.nextArgument() ? new String(command.read(HEAD_ARGUMENT_BYTES), StandardCharsets.ISO_8859_1) : "";
     }
 
     private boolean hasMatchingKey(LoggedCommand command) throws IOException {

@@ -15,7 +15,8 @@ import java.nio.charset.StandardCharsets;
  *   {"time":"2026-12-19T14:03:22.120Z","unix_ms":1797689002120,"offset":1042,"db":0,"command":"SET","args":["key"]}
  * </pre>
  *
- * <p>A JSON string has one character per byte, U+0000 to U+00FF, which preserves binary values.
+ * <p>A JSON string has one character per byte, U+0000 to U+00FF, which preserves binary values. A command that is not
+ * known to be committed ends with a remark, or with {@code "committed":false}.
  *
  * <p><i>Confined to the main thread.</i>
  */
@@ -34,7 +35,7 @@ final class CommandPrinter {
         this.isJson = isJson;
     }
 
-    void print(LoggedCommand command) throws IOException {
+    void print(LoggedCommand command, boolean isCommitted) throws IOException {
         if (command.millis() != formattedMillis) {
             formattedMillis = command.millis();
             time = Moments.text(formattedMillis);
@@ -68,7 +69,11 @@ final class CommandPrinter {
             } while (command.remaining() > 0 && !hasFailed);
             text.append('"');
         }
-        text.append(isJson ? "]}\n" : "\n");
+        if (isJson) {
+            text.append(isCommitted ? "]}\n" : "],\"committed\":false}\n");
+        } else {
+            text.append(isCommitted ? "\n" : " (not known to be committed)\n");
+        }
     }
 
     private void append(byte[] bytes) {

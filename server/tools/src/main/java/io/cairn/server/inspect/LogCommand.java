@@ -34,8 +34,11 @@ import picocli.CommandLine.TypeConversionException;
         description = {
             "Prints the commands in the WAL with their time, offset and database.",
             "The server may be running: nothing is locked or written. Commands appear as they are replicated, for example"
-                    + " EXPIRE as PEXPIREAT and a script as its writes. Times are printed in UTC."
-        })
+                    + " EXPIRE as PEXPIREAT and a script as its writes. Times are printed in UTC.",
+            "With min-replicas-to-ack, a command that is not known to be committed is marked. Reading fails at a gap in the"
+                    + " WAL. Programs should use cairn changes, whose positions survive a failover."
+        },
+        exitCodeList = "3:The WAL does not reach back to --since")
 @Examples({
     "cairn log /var/lib/cairn --since 'yesterday 14:03' --until 'yesterday 14:04'",
     "# When were these keys deleted?",
@@ -44,6 +47,10 @@ import picocli.CommandLine.TypeConversionException;
 })
 public final class LogCommand implements Callable<Integer> {
     private static final long POLL_MILLIS = 100;
+
+    /** The time within which a primary normally records the commit of a write in the WAL. */
+    private static final long MARKER_MILLIS = 500;
+
     private static final Path STANDARD_OUTPUT = Path.of("/dev/stdout");
 
     private final Console console;
@@ -128,11 +135,11 @@ public final class LogCommand implements Callable<Integer> {
         WalFollower.Range range =
                 new WalFollower.Range(isFromEnd ? WalFollower.Range.END : fromOffset, toOffset, since, until);
         CommandPrinter printer = new CommandPrinter(console.out(), json.isSet());
-        try (WalFollower wal = WalFollower.open(directory, range, notice -> {
-            printer.flush();
-            console.say(notice);
-        })) {
-            print(wal, filter, printer);
+        List<String> notices = new ArrayList<>();
+        try (WalFollower wal = WalFollower.open(directory, range, notices::add);
+                CommitMarkers markers = new CommitMarkers(directory)) {
+            notices.forEach(console::say);
+            print(wal, filter, markers, printer);
         } catch (CorruptWalException e) {
             throw new ToolException(
                     "the WAL is corrupt in " + e.file() + (e.position() < 0 ? "" : " at offset " + e.position()) + ": "
@@ -146,17 +153,17 @@ public final class LogCommand implements Callable<Integer> {
         if (printer.hasFailed() && Files.isRegularFile(STANDARD_OUTPUT)) {
             throw new ToolException("cannot write the output", "check the free space of its file system");
         }
-        return ExitStatus.SUCCESS;
+        return notices.isEmpty() ? ExitStatus.SUCCESS : ExitStatus.PROBLEM_FOUND;
     }
 
-    private void print(WalFollower wal, CommandFilter filter, CommandPrinter printer)
+    private void print(WalFollower wal, CommandFilter filter, CommitMarkers markers, CommandPrinter printer)
             throws IOException, InterruptedException {
         boolean isLastRound = !follow;
         while (!printer.hasFailed()) {
             LoggedCommand command = wal.next();
             if (command != null) {
                 if (filter.accepts(command)) {
-                    printer.print(command);
+                    printer.print(command, isCommitted(command, markers, printer));
                 }
             } else if (isLastRound || wal.isFinished()) {
                 return;
@@ -164,8 +171,22 @@ public final class LogCommand implements Callable<Integer> {
                 printer.flush();
                 isLastRound = Clock.SYSTEM.wallMillis() > until;
                 Thread.sleep(POLL_MILLIS);
+                markers.refresh();
             }
         }
+    }
+
+    /** A recent write gets time for its commit to be recorded. */
+    private static boolean isCommitted(LoggedCommand command, CommitMarkers markers, CommandPrinter printer)
+            throws IOException, InterruptedException {
+        while (!markers.cover(command)) {
+            if (Math.abs(Clock.SYSTEM.wallMillis() - command.millis()) > MARKER_MILLIS) {
+                return false;
+            }
+            printer.flush();
+            Thread.sleep(POLL_MILLIS);
+        }
+        return true;
     }
 
     /** Parses a time in the forms that the backup commands accept. */

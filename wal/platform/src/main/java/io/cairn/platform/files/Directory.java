@@ -20,6 +20,11 @@ public interface Directory {
     /** The names of all files, in no particular order. */
     List<String> list() throws IOException;
 
+    /** The same directory, whose files are read without the page cache where that is possible. */
+    default Directory withoutCache() {
+        return this;
+    }
+
     /** The length of a file in bytes. */
     long size(String name) throws IOException;
 

@@ -44,6 +44,11 @@ public final class FsDirectory implements Directory {
     }
 
     @Override
+    public Directory withoutCache() {
+        return uncached(path);
+    }
+
+    @Override
     public List<String> list() throws IOException {
         try (Stream<Path> files = Files.list(path)) {
             return files.filter(Files::isRegularFile)
