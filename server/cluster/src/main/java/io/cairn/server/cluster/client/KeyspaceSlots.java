@@ -2,6 +2,7 @@ package io.cairn.server.cluster.client;
 
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.ReadMode;
@@ -91,7 +92,9 @@ public final class KeyspaceSlots implements SlotData {
                 runExclusively(() -> {
                     if (!isEmpty()) {
                         batch.whole().flushAll();
-                        batch.logOutOfBand(FLUSHALL);
+                        batch.passOn(0, SlotControlRecord.foreignKeys());
+                        batch.passOn(0, FLUSHALL);
+                        batch.endUnit();
                     }
                 });
                 return false;

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.moves;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
+import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.time.Stopwatch;
@@ -95,6 +96,7 @@ public final class KeyDeletion {
             keys.forEach(key -> batch.set(0, key, null));
             List<byte[]> command = new ArrayList<>(List.of(UNLINK));
             command.addAll(keys);
+            batch.passOn(0, SlotControlRecord.foreignKeys());
             batch.passOn(0, command.toArray(byte[][]::new));
             batch.endUnit();
             batch.commit();
