@@ -48,7 +48,11 @@ public enum BloomType implements ModuleType {
     /** The first command needs the parameters of all layers, which the fields yield only between the bitmaps. */
     @Override
     public void rewrite(ModuleValue value, ValueCommands commands, ValueCommands.Output output) throws IOException {
-        BitmapReader reader = ((BloomFields) value).reader();
+        if (!(value instanceof BloomFields stored)) {
+            BloomRewrite.send(value, commands, output, REWRITE_BYTES);
+            return;
+        }
+        BitmapReader reader = stored.reader();
         output.command(
                 commands.of(LoadChunk.NAME, LoadChunk.HEADER, reader.header().encode()));
         for (BitmapReader.Run run = reader.nextRun(0, REWRITE_BYTES);

@@ -23,6 +23,6 @@ public interface ModuleType extends DataType {
     byte[] load(ModuleValue value, long expireAtMillis, LongSupplier versions, BiConsumer<byte[], byte[]> rows)
             throws IOException;
 
-    /** Sends the commands that recreate a value from {@link #drain}, like an AOF rewrite, for slot migration. */
+    /** Sends the commands that recreate a value from {@link #drain} or from an RDB stream, like an AOF rewrite. */
     void rewrite(ModuleValue value, ValueCommands commands, ValueCommands.Output output) throws IOException;
 }
