@@ -70,6 +70,7 @@ final class CommandTableIT {
         mine.keySet()
                 .removeIf(name -> name.equals("backup")
                         || name.matches("group(\\|.*)?")
+                        || name.startsWith("changes")
                         || name.equals("quorum")
                         || name.equals("compact")
                         || name.equals("spacesample")

@@ -16,6 +16,7 @@ import io.cairn.replication.replica.Intent;
 import io.cairn.replication.replica.LinkContext;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.blocking.Waiters;
+import io.cairn.server.changes.ChangeFeed;
 import io.cairn.server.command.Command;
 import io.cairn.server.config.BackupDirectives;
 import io.cairn.server.config.ClusterDirectives;
@@ -73,6 +74,7 @@ public final class ReplicationService implements AutoCloseable {
     private final ReplicaCatchUp lastWrites;
     private final ReplicaChecks checks;
     private final CacheWarming warming;
+    private final ChangeFeed changes;
     private volatile Supplier<QuorumSettings.@Nullable InCluster> cluster = () -> null;
     private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
     private volatile BooleanSupplier isInGroup = () -> false;
@@ -139,6 +141,7 @@ public final class ReplicationService implements AutoCloseable {
                 engine, feeds, pause, () -> 1000 * configuration.number(Directives.SHUTDOWN_TIMEOUT));
         checks = new ReplicaChecks(engine, replication);
         warming = new CacheWarming(engine, executor, configuration, feeds, counters.readSampler);
+        changes = new ChangeFeed(engine, replication);
         withPrimary(replication::expect);
     }
 
@@ -306,6 +309,7 @@ public final class ReplicationService implements AutoCloseable {
                         engine, failover, replication, configuration.isYes(ClusterDirectives.ENABLED), isInGroup)
                 .commands());
         commands.add(checks.command());
+        commands.add(changes.command());
         return commands;
     }
 
@@ -395,6 +399,7 @@ public final class ReplicationService implements AutoCloseable {
 
     @Override
     public void close() {
+        changes.close();
         checks.close();
         replication.close();
         network.close();

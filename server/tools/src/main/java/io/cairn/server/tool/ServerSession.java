@@ -201,6 +201,15 @@ public final class ServerSession implements Closeable {
      * @throws RefusedException if the server does not send one
      */
     public RdbInput snapshot() throws IOException {
+        return snapshot("SYNC");
+    }
+
+    /** Like {@link #snapshot()}, but a Cairn node sends it only once all its writes are committed. */
+    public RdbInput committedSnapshot() throws IOException {
+        return snapshot("PSYNC", "?", "-1");
+    }
+
+    private RdbInput snapshot(String... request) throws IOException {
         for (String[] option : SNAPSHOT_OPTIONS) {
             try {
                 call(option);
@@ -210,11 +219,12 @@ public final class ServerSession implements Closeable {
                 }
             }
         }
-        send("SYNC");
+        send(request);
         connection.flush();
         String header = "";
         try {
-            while (header.isEmpty()) { // empty lines keep the connection alive while the server prepares
+            // Empty lines keep the connection alive while the server prepares.
+            while (header.isEmpty() || header.startsWith("+FULLRESYNC ")) {
                 header = connection.line();
             }
         } catch (EOFException e) {

@@ -43,6 +43,8 @@ public enum HeapLimit {
     APPLIER(Kind.TEMPORARY, ofSpare(3, 4)),
     /** The commands that a replay reads ahead, and their keys. */
     REPLAY_WINDOW(Kind.TEMPORARY, ofSpare(1, 12).atMostMib(16)),
+    /** The reply of one CHANGES READ, which has at least one command. */
+    CHANGES(Kind.TEMPORARY, ofSpare(3, 4)),
     /** The largest element in a full resync, unless clients may write larger ones. */
     SNAPSHOT_ELEMENT(Kind.TEMPORARY, ofHeap(1, 4)),
     /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */
@@ -93,6 +95,8 @@ public enum HeapLimit {
     UNRESERVED_READS(Kind.THRESHOLD, ofHeap(1, 4)),
     /** The size from which a snapshot streams a string. */
     LONG_STRING(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
+    /** The size from which the change feed divides a transaction into parts. */
+    CHANGES_PART(Kind.THRESHOLD, ofHeap(1, 32).atMostMib(32)),
     /** A buffer of which each thread has one. */
     THREAD_BUFFER(Kind.THRESHOLD, ofHeap(1, 1024).atMostMib(1)),
     /** The output of a client from which even short strings are referenced instead of copied. */

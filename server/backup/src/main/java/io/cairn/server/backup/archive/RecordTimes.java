@@ -61,6 +61,13 @@ public final class RecordTimes {
         return millis[Math.min(index < 0 ? -index - 1 : index, millis.length - 1)];
     }
 
+    /** The end of the record that contains the byte after an offset, or -1 if there is none. */
+    public long endAfter(long position) {
+        int index = Arrays.binarySearch(ends, position + 1);
+        index = index < 0 ? -index - 1 : index;
+        return index < ends.length ? ends[index] : -1;
+    }
+
     /** The start of the first record after an offset that was written after a time, or -1. */
     public long after(long position, long time) {
         long begin = position;

@@ -1,0 +1,275 @@
+package io.cairn.server.changes;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.server.cli.Cairn;
+import io.cairn.server.tool.Console;
+import io.cairn.testing.Latin1;
+import io.cairn.testing.Processes;
+import io.cairn.testing.nodes.Node;
+import io.cairn.testing.nodes.NodeGroup;
+import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.Program;
+import io.cairn.testing.nodes.StandaloneGroup;
+import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.PeerProgram;
+import io.cairn.testing.peer.RespClient;
+import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.JavaCommand;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Runs {@code cairn changes}, and the consumer of the manual. */
+class ChangesToolIT {
+    @RegisterExtension
+    final Testbed testbed = new Testbed();
+
+    @Test
+    void printsTheSelectedKeysAndThenTheirChanges() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        node.text("MSET", "a:1", "\u00c3\u00a9\n", "b:1", "other");
+        Path file = testbed.directory().resolve("position");
+        Object[] command = {
+            "changes", "-p", node.port(), "--snapshot", "--no-follow", "--match", "a:*", "--position-file", file
+        };
+        String snapshot = CommandRun.of(command).exited(0).out();
+        assertEquals("""
+                {"type":"snapshot-begin"}
+                {"type":"snapshot","commands":[{"db":0,"keys":["a:1"],"args":["SET","a:1","\\u00E9\\n"]}]}
+                {"type":"snapshot-end","position":"%s"}
+                """.formatted(Files.readString(file).strip()), snapshot);
+
+        node.text("SET", "b:2", 1);
+        node.text("SET", "a:2", new byte[] {0, -1});
+        String changes = CommandRun.of(command).exited(0).out();
+        assertEquals("""
+                {"type":"transaction","position":"%s","unix_ms":0,"last":true,"commands":\
+                [{"db":0,"keys":["a:2"],"args":["SET","a:2",{"base64":"AP8="}]}]}
+                """.formatted(Files.readString(file).strip()), changes.replaceFirst(":[0-9]{13},", ":0,"));
+        assertEquals("", CommandRun.of(command).exited(0).out());
+        assertEquals(
+                3,
+                CommandRun.of("changes", "-p", node.port(), "--from", "-", "--no-follow")
+                        .out()
+                        .lines()
+                        .count());
+
+        Files.writeString(file, Files.readString(file).substring(1));
+        CommandRun.of(command).exited(1).assertOneLine("holds no position");
+        CommandRun.of("changes", "-p", node.port(), "--from", "12").exited(2);
+        CommandRun.of("changes", "-p", node.port(), "--db", 16).exited(1).assertOneLine("out of range");
+    }
+
+    @Test
+    void aSnapshotRecreatesEveryType() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        for (String command : List.of(
+                "HSET hash a 1 b 2",
+                "HPEXPIRE hash 9000000 FIELDS 1 a",
+                "SADD set a b",
+                "ZADD zset 1.5 a -inf b",
+                "RPUSH list a b",
+                "XADD stream 1-1 a b",
+                "XGROUP CREATE stream group 0",
+                "JSON.SET json $ [1,{}]",
+                "BF.RESERVE packed 0.01 2",
+                "BF.MADD packed a b c d e f g",
+                "BF.RESERVE sparse 0.001 1000000",
+                "BF.MADD sparse a b c",
+                "BF.RESERVE layers 0.001 700")) {
+            node.text((Object[]) command.split(" "));
+        }
+        node.text(Stream.concat(
+                        Stream.of("BF.MADD", "layers"), IntStream.range(0, 3000).boxed())
+                .toArray());
+        Node copy = testbed.add(Program.IN_PROCESS).start();
+        String output = CommandRun.of("changes", "-p", node.port(), "--snapshot", "--no-follow")
+                .exited(0)
+                .out();
+        try (RespClient client = copy.connect()) {
+            for (FeedLine line : FeedLine.all(output)) {
+                for (FeedLine.Logged command : line.commands()) {
+                    client.succeed(command.args().toArray());
+                }
+            }
+        }
+        for (String key : List.of("set", "zset", "list", "stream", "json", "packed", "sparse", "layers")) {
+            assertEquals(node.text("DUMP", key), copy.text("DUMP", key), key);
+        }
+        Object[] expiry = {"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b"};
+        assertEquals(node.text(expiry), copy.text(expiry));
+    }
+
+    @Test
+    void recordsNothingThatItCouldNotWrite() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        Path file = testbed.directory().resolve("position");
+        String[] command = {"changes", "-p", "" + node.port(), "--no-follow", "--position-file", file.toString()};
+        CommandRun.of((Object[]) command).exited(0);
+        node.text("SET", "key", 1);
+        OutputStream closed = OutputStream.nullOutputStream();
+        closed.close();
+        assertEquals(1, Cairn.run(Console.of(closed, OutputStream.nullOutputStream()), command));
+        assertEquals(
+                1, CommandRun.of((Object[]) command).exited(0).out().lines().count());
+    }
+
+    @Test
+    void fillsAGapFromTheArchiveWithoutDiscardedWritesAndStopsAtARestore() throws IOException {
+        Path archive = testbed.directory().resolve("archive");
+        Node node = testbed.add(Program.IN_PROCESS, "--archive-dir", archive.toString(), "--wal-segment-bytes", "60000")
+                .start();
+        Node other = testbed.add(Program.IN_PROCESS).startAsReplicaOf(node);
+        node.text("RPUSH", "list", "snapshot");
+        NodeGroup.of(node, other).awaitInSync(1);
+        Mirror mirror = new Mirror(testbed);
+        mirror.catchUp(node);
+        node.text("EVAL", "redis.call('SELECT', 1) redis.call('INCR', 'n') return redis.call('INCR', 'n')", 0);
+        NodeGroup.of(node, other).awaitInSync(1);
+        awaitBaseBackup(node);
+
+        other.promote();
+        node.text("RPUSH", "list", "discarded");
+        String discarded = Page.present(node);
+        node.text("BACKUP", "FLUSH");
+        node.stop();
+        other.stop();
+        node = other.with("--archive-dir", archive.toString(), "--wal-segment-bytes", "60000")
+                .start();
+        node.text("BACKUP", "CLAIM");
+        node.text("RPUSH", "list", "archived");
+        ChangesIT.trim(node);
+        node.text("RPUSH", "list", "retained");
+
+        mirror.run(node).exited(3).assertOneLine("NOTRETAINED");
+        CommandRun lost = CommandRun.of("changes", "-p", node.port(), "--from", discarded, "--archive", archive);
+        assertEquals("", lost.exited(3).out());
+        assertTrue(mirror.catchUp(node, "--archive", archive).messages().contains("from the archive"));
+        mirror.verify(node);
+
+        awaitBaseBackup(node);
+        node.text("BACKUP", "FLUSH");
+        Node restored = testbed.add(Program.IN_PROCESS);
+        CommandRun.of("backup", "restore", archive, restored.directory()).exited(0);
+        restored.start().text("RPUSH", "list", "restored");
+        mirror.run(restored, "--archive", archive).exited(3);
+        Files.delete(mirror.positionFile);
+        mirror.catchUp(restored);
+        mirror.verify(restored);
+    }
+
+    private static void awaitBaseBackup(Node node) throws IOException {
+        Await.await("a base backup", () -> {
+            String info = node.text("INFO", "everything");
+            return Await.field(info, "backup_in_progress").equals("0")
+                    && !Await.field(info, "backup_last_time").equals("0");
+        });
+    }
+
+    /** The tool is given the first primary, and is killed once itself. */
+    @Test
+    void followsAGroupAndRepeatsOnlyWhatItHadNotRecorded() throws IOException {
+        NodeGroup nodes =
+                testbed.add(3, Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, "--shutdown-timeout", "0"));
+        StandaloneGroup group = StandaloneGroup.create(nodes.start());
+        Node first = group.awaitHealthy();
+        Node second = nodes.without(first).get(0);
+        Mirror mirror = new Mirror(testbed);
+        first.text("RPUSH", "list", "snapshot");
+        Path output = testbed.directory().resolve("output");
+        Process tool = startTool(first, mirror.positionFile, output);
+        awaitOutput(output, "snapshot-end");
+        first.text("RPUSH", "list", "first");
+        group.failOver(second);
+        first.kill();
+        second.text("RPUSH", "list", "second");
+        awaitOutput(output, "second");
+        for (int i = 0; i < 50; i++) {
+            second.text("RPUSH", "list", i);
+        }
+        Processes.kill(tool);
+
+        long recorded = offset(Files.readString(mirror.positionFile).strip());
+        mirror.apply(FeedLine.all(Files.readString(output)).stream()
+                .filter(line -> line.position().isEmpty() || offset(line.position()) <= recorded)
+                .toList());
+        second.text("RPUSH", "list", "third");
+        mirror.catchUp(second);
+        mirror.verify(second);
+    }
+
+    private static long offset(String position) {
+        return Objects.requireNonNull(Position.parse(position)).offset();
+    }
+
+    private Process startTool(Node node, Path positionFile, Path output) throws IOException {
+        List<String> arguments =
+                List.of("changes", "-p", "" + node.port(), "--snapshot", "--position-file", positionFile.toString());
+        return start(JavaCommand.of(List.of(), Cairn.class.getName(), arguments), output);
+    }
+
+    private Process start(List<String> command, Path output) throws IOException {
+        ProcessBuilder builder = new ProcessBuilder(command)
+                .directory(testbed.directory().toFile())
+                .redirectOutput(output.toFile())
+                .redirectError(output.resolveSibling("messages").toFile());
+        Process process = builder.start();
+        testbed.closeLater(() -> Processes.kill(process));
+        return process;
+    }
+
+    private static void awaitOutput(Path output, String text) throws IOException {
+        Await.awaitText(text, () -> Files.readString(output) + Files.readString(output.resolveSibling("messages")));
+    }
+
+    /** The consumer is killed, and so is the server. The peers of the full tier include redis-py. */
+    @Test
+    @Tag("full")
+    void theConsumerOfTheManualStoresEachChangeOnce() throws Exception {
+        String page = Files.readString(Path.of(System.getProperty("cairn.root"), "docs/use/changes.md"));
+        String program =
+                page.substring(page.indexOf("# consumer.py"), page.indexOf("```", page.indexOf("# consumer.py")));
+        Files.writeString(testbed.directory().resolve("consumer.py"), program);
+        Node node = testbed.add(Program.CAIRN).start();
+        String python = new PeerProgram("redis-py").path();
+        List<String> command = List.of(python, "consumer.py", "redis://127.0.0.1:" + node.port());
+        Path output = testbed.directory().resolve("output");
+
+        node.text("MSET", "order:1", "new", "cart:1", "other");
+        Process consumer = start(command, output);
+        node.text("SET", "order:1", "paid");
+        awaitRows(python, "MSET order:1,SET order:1");
+        node.kill();
+        node.start().text("DEL", "order:1");
+        awaitRows(python, "MSET order:1,SET order:1,DEL order:1");
+        Processes.kill(consumer);
+        node.text("SET", "cart:2", "other");
+        node.text("SET", "order:2", "new");
+        start(command, output);
+        awaitRows(python, "MSET order:1,SET order:1,DEL order:1,SET order:2");
+    }
+
+    private void awaitRows(String python, String expected) throws IOException {
+        String query = "import sqlite3; rows = sqlite3.connect('audit.db').execute('SELECT command, key FROM audit');"
+                + " print('<' + b','.join(b' '.join(row) for row in rows if row[1][0] == ord('o')).decode() + '>')";
+        Await.awaitText("<" + expected + ">", () -> {
+            Process process = new ProcessBuilder(python, "-c", query)
+                    .directory(testbed.directory().toFile())
+                    .redirectErrorStream(true)
+                    .start();
+            return Latin1.text(process.getInputStream().readAllBytes())
+                    + Files.readString(testbed.directory().resolve("messages"));
+        });
+    }
+}
