@@ -1,7 +1,9 @@
 package io.cairn.server.swarm;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.server.changes.FeedLine;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
@@ -123,21 +125,57 @@ final class Reference {
 
     /** Requires that a node has the same keys, values and expiry times. */
     void verify(Node node, String role) throws IOException {
+        verify(read(node, 0), role + " " + node);
+    }
+
+    void verify(Map<String, String> actual, String owner) throws IOException {
+        Map<String, String> expected = contents();
+        Set<String> reads = new TreeSet<>(expected.keySet());
+        reads.addAll(actual.keySet());
+        for (String read : reads) {
+            assertEquals(expected.get(read), actual.get(read), () -> read + " on the " + owner);
+        }
+    }
+
+    Map<String, String> contents() throws IOException {
         if (contents == null) {
             contents = read(redis, SHIFT_MILLIS);
             contents.putAll(read(modules, SHIFT_MILLIS));
         }
-        Map<String, String> actual = read(node, 0);
-        Set<String> reads = new TreeSet<>(contents.keySet());
-        reads.addAll(actual.keySet());
-        for (String read : reads) {
-            assertEquals(contents.get(read), actual.get(read), () -> read + " on the " + role + " " + node);
+        return contents;
+    }
+
+    /** Executes commands in their logged form, all of which must succeed. */
+    void apply(List<FeedLine.Logged> commands) throws IOException {
+        contents = null;
+        for (FeedLine.Logged command : commands) {
+            Object[] args = command.args().toArray();
+            int time = args[0].toString().endsWith("PEXPIREAT")
+                    ? 2
+                    : command.args().indexOf("PXAT") + 1;
+            if (time > 0) {
+                args[time] = Long.parseLong(command.args().get(time)) + SHIFT_MILLIS;
+            }
+            boolean isOfModule = command.keys().stream().anyMatch(key -> key.startsWith("j:") || key.startsWith("b:"));
+            for (RespClient client : List.of(toRedis, toModules)) {
+                if (command.keys().isEmpty() || isOfModule == client.equals(toModules)) {
+                    client.send("SELECT", command.db());
+                    client.send(args);
+                    client.flush();
+                    client.receive();
+                    assertFalse(client.receive() instanceof RespClient.Failure, command::toString);
+                }
+            }
         }
+    }
+
+    List<Long> counts() throws IOException {
+        return counts(redis, modules);
     }
 
     /** Waits until a node counts as many keys, and as many with a TTL, which takes its primary's active expiry. */
     void awaitCounts(Node node) throws IOException {
-        List<Long> expected = counts(redis, modules);
+        List<Long> expected = counts();
         Await.awaitText(expected.toString(), () -> counts(node).toString());
     }
 

@@ -12,12 +12,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Random;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The run of one seed, with a primary and a replica. In each round the replica may lag, the primary gets writes, time may
- * pass, and faults intervene. A node that has replayed writes must have the data of the {@link Reference}.
+ * pass, and faults intervene. A node that has replayed writes must have the data of the {@link Reference}, and so must
+ * the {@link FeedConsumer}, which reads from the two nodes in turn.
  *
  * <p>The clock of the nodes begins in the past, so that their TTLs have also passed for a restore. It advances in steps of
  * an hour, and every TTL ends shortly before such a step.
@@ -29,6 +31,7 @@ final class Swarm {
 
     private final Random random;
     private final Reference reference;
+    private final @Nullable FeedConsumer consumer;
     private final Writes writes;
     private Member primary;
     private Member replica;
@@ -38,6 +41,7 @@ final class Swarm {
     Swarm(Testbed testbed, long seed, Path trace, PointAnswers answers) throws IOException {
         random = new Random(seed);
         reference = new Reference(testbed);
+        consumer = System.getProperty("cairn.swarm.jar") == null ? new FeedConsumer(testbed) : null;
         writes = new Writes(
                 random, () -> hourMillis + TTL_HOURS.get(random.nextInt(TTL_HOURS.size())) * HOUR_MILLIS - 60_000);
         boolean bothHaveMaxDisk = random.nextInt(8) == 0; // as the manual advises; separate draws would rarely agree
@@ -51,9 +55,11 @@ final class Swarm {
         write(writes.creation());
         replica.start(primary);
         awaitApplied();
+        consume(primary);
         for (int round = 1; round <= rounds; round++) {
             LOG.info("round {}", round);
             round();
+            consume(round % 2 == 0 ? primary : replica);
         }
         reference.verify(primary.node, "primary");
         for (Member member : List.of(replica, primary)) {
@@ -108,6 +114,13 @@ final class Swarm {
             failOver();
         }
         verify();
+    }
+
+    private void consume(Member member) throws IOException {
+        if (consumer != null) {
+            consumer.catchUp(member);
+            consumer.verify(reference, hourMillis);
+        }
     }
 
     private boolean happens(int percent, String event) {
