@@ -1,5 +1,6 @@
 package io.cairn.bench;
 
+import io.cairn.bench.changes.ChangesCommand;
 import io.cairn.bench.cluster.ClusterCommand;
 import io.cairn.bench.cluster.GroupCommand;
 import io.cairn.bench.commands.CommandsCommand;
@@ -46,6 +47,7 @@ import picocli.CommandLine.Model.OptionSpec;
             SearchCommand.class,
             SoakCommand.class,
             RestartCommand.class,
+            ChangesCommand.class,
             GroupCommand.class,
             ClusterCommand.class,
             PagesCommand.class

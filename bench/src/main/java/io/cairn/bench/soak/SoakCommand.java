@@ -53,7 +53,7 @@ import redis.clients.jedis.Jedis;
             "The exit status is 0 if resource usage levels off, the client reaches half of --rate, requests never stall"
                     + " for a minute, no acknowledged write of a string is lost, no search has a wrong result, no node"
                     + " crashes or logs an unexpected error, the replicas and their indexes are equal, and a restore"
-                    + " matches the primary.",
+                    + " and a copy from the change feed match the primary.",
             "From the second third of the run to the last, memory and disk space may grow by 5 %%, and another resource"
                     + " by 10 %% or by five, whichever is more. Disk space levels off only after enough overwrites, so"
                     + " lower --ratio together with --rate. The archive is judged without the files that compaction"
@@ -124,7 +124,8 @@ public final class SoakCommand extends Benchmark {
         Workload workload = new Workload(dataBytes, interval(60, 12), seed, hasSearch);
         Product product =
                 Product.baseline(launcher.toRealPath().resolve("../..").normalize());
-        try (Fleet fleet = new Fleet(directory)) {
+        try (Fleet fleet = new Fleet(directory);
+                FeedCopy copy = new FeedCopy(fleet, launcher, this::fail)) {
             String memory = megabytes == 0 ? "no memory limit" : megabytes + " MiB per node";
             print("%s, %s, seed %d, in %s", product.tool("--version").orThrow(), memory, seed, directory);
             Shard shard = new Shard(fleet, product, isGroup ? "group" : "cluster", megabytes, heap);
@@ -138,13 +139,15 @@ public final class SoakCommand extends Benchmark {
             shard.restartWithArchive(archive(), interval(300, 12));
 
             Client client = new Client(shard.endpoints(), this::fail);
-            soak(shard, client, workload);
+            copy.restart(shard.awaitPrimary());
+            soak(shard, client, workload, copy);
             attempt("stopping the backups", shard::stopBackups);
             ResultTable usage = resources.judge(megabytes == 0 ? growth -> {} : this::fail);
             print("%s", usage);
             report.table(usage).fact("requests", client.replies.get());
             attempt("reading back", () -> readBack(client, workload));
             attempt("expiry", () -> awaitExpiry(shard, workload.keys()));
+            attempt("comparing the change feed", () -> print("%s", copy.compare(shard.awaitPrimary())));
             attempt("comparing the replicas", () -> compareReplicas(shard));
             if (hasSearch) {
                 attempt("comparing the indexes", () -> compareIndexes(shard, workload.documents()));
@@ -176,7 +179,7 @@ public final class SoakCommand extends Benchmark {
         return directory.resolve("archive");
     }
 
-    private void soak(Shard shard, Client client, Workload workload) throws InterruptedException {
+    private void soak(Shard shard, Client client, Workload workload, FeedCopy copy) throws InterruptedException {
         print("running %,d requests per second for %,d seconds", rate, seconds());
         long started = System.nanoTime();
         long end = started + TimeUnit.SECONDS.toNanos(seconds());
@@ -195,6 +198,7 @@ public final class SoakCommand extends Benchmark {
                 String name = "failover " + failovers + " (" + kind + ")";
                 hungDisks += kind == Failover.HUNG_DISK ? 1 : 0;
                 attempt(name, () -> print("%s: %s", name, shard.failOver(kind)));
+                attempt("killing the consumer", () -> copy.restart(shard.awaitPrimary()));
             }
             attempt("sampling", () -> sample(shard, client));
             if (client.replies.get() > replies) {
