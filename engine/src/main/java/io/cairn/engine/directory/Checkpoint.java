@@ -4,7 +4,6 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.keyspace.state.KeySearch;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.StateRows;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -148,7 +147,7 @@ public final class Checkpoint implements Closeable {
 
     /** Returns false only if there is certainly no key. It may read from disk. */
     public boolean mayHaveKeys() {
-        return KeySearch.in(view, state, ReadMode.DISK_ONCE).isAnyInUse(state.allSpaces());
+        return state.search(view, ReadMode.DISK_ONCE).isAnyInUse(state.allSpaces());
     }
 
     /** Makes {@link #drain} fail with an exception, on whichever thread it is running. */

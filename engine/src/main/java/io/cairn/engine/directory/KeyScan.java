@@ -3,7 +3,6 @@ package io.cairn.engine.directory;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
-import io.cairn.engine.keyspace.state.KeySearch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -192,7 +191,7 @@ public final class KeyScan implements AutoCloseable {
     /** Leaves out the empty spaces, because a cursor for each of thousands of slots would be slow. */
     private void begin() {
         if (spaces.cardinality() > 1) {
-            spaces = KeySearch.in(view, state, ReadMode.DISK_ONCE).inUse(spaces);
+            spaces = state.search(view, ReadMode.DISK_ONCE).inUse(spaces);
         }
         space = spaces.nextSetBit(isBeforeStart ? 0 : fromSpace);
         firstKey = space == fromSpace && !isBeforeStart ? fromKey : SystemRows.EMPTY;

@@ -1,11 +1,8 @@
 package io.cairn.engine.keyspace.state;
 
 import io.cairn.engine.rows.CorruptStoreException;
-import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
-import io.cairn.engine.rows.RowView;
 import java.util.BitSet;
 import java.util.function.BiFunction;
 import java.util.function.IntToLongFunction;
@@ -36,11 +33,6 @@ public final class KeySearch {
         this.namespaces = namespaces;
         this.counts = counts;
         this.metaRows = metaRows;
-    }
-
-    /** Returns a search in committed rows. */
-    public static KeySearch in(RowView rows, AppliedState state, ReadMode mode) {
-        return new KeySearch(state::namespace, state::keysOf, (from, to) -> rows.cursor(Family.META, from, to, mode));
     }
 
     /** Returns whether {@link #inUse} would return any space. It reads no rows if one of the counts is positive. */

@@ -295,7 +295,7 @@ public final class Keyspace implements AutoCloseable {
 
     /** Returns a search for the spaces that have keys. */
     public KeySearch search(ReadMode mode) {
-        return KeySearch.in(store, state, mode);
+        return state.search(store, mode);
     }
 
     /**
