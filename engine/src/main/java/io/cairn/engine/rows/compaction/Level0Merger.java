@@ -12,8 +12,8 @@ import java.util.List;
  *
  * <p>A memtable of long values has few heads and expiry entries. RocksDB compacts level 0 by the number of its files, so
  * it would rewrite the whole base level for a dozen tiny ones, and lookups would check them all meanwhile. Files of
- * similar size are therefore merged until they are as large as a memtable, or level 0 is worth its compaction. While that
- * compaction waits for a thread, further files are merged too, because their number would count as debt.
+ * similar size are therefore merged until level 0 is worth its compaction, which is when it is as large as the base level.
+ * While that compaction waits for a thread, further files are merged too, because their number would count as debt.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -21,8 +21,13 @@ final class Level0Merger {
     private static final List<Family> FAMILIES = List.of(Family.META, Family.EXPIRES, Family.SYSTEM);
     private static final int MIN_FLUSHES = 3;
 
-    /** Level 0 is worth its compaction once it has this part of the size of the base level. */
-    private static final int BASE_PART = 3;
+    /** A flushed file is tiny if it has at most this part of the size of a memtable. */
+    private static final int TINY_PART = 8;
+
+    /** Level 0 of META grows beyond this part of the base level only while it fits into {@link #META_FILES} merged files. */
+    private static final int META_BASE_PART = 3;
+
+    private static final int META_FILES = 3;
 
     /** RocksDB does not compact level 0 during a merge, which must therefore be short. */
     private static final long MAX_BYTES = 32 << 20;
@@ -37,20 +42,34 @@ final class Level0Merger {
 
     /** Runs the merges that are due and fit into the given disk space, on the calling thread. */
     void runOnce(long spareBytes) {
-        long maxBytes = Math.min(Math.min(MAX_BYTES, database.tuning().options().writeBufferBytes()), spareBytes / 2);
         for (Family family : FAMILIES) {
-            database.whileOpen(() -> merge(family, maxBytes, spareBytes));
+            database.whileOpen(() -> merge(family, spareBytes));
         }
     }
 
-    private void merge(Family family, long maxBytes, long spareBytes) {
+    private void merge(Family family, long spareBytes) {
         int minFiles = MIN_FLUSHES * database.targets(family).filesPerFlush(); // those of one flush do not overlap
         if (database.compactsAutomatically(family) && database.level0Files(family) >= minFiles) {
-            List<String> names = newestOfSimilarSize(candidates(family), maxBytes);
+            List<LiveFile> files = candidates(family);
+            List<String> names = newestOfSimilarSize(files, Math.min(maxBytes(files), spareBytes / 2));
             if (names.size() >= minFiles) {
                 series.begin(0, false, () -> false).rewrite(family, names, 0, false, spareBytes);
             }
         }
+    }
+
+    /** Only tiny files are merged beyond the size of a memtable. The flushes of small keys fill level 0 soon anyway. */
+    private long maxBytes(List<LiveFile> newestFirst) {
+        long memtableBytes = database.tuning().options().writeBufferBytes();
+        boolean isTiny = !newestFirst.isEmpty() && newestFirst.get(0).bytes() <= memtableBytes / TINY_PART;
+        return isTiny ? MAX_BYTES : Math.min(MAX_BYTES, memtableBytes);
+    }
+
+    /** Returns the size from which level 0 is worth its compaction. A lookup probes the filter of each file of META. */
+    static long worthBytes(Family family, long baseBytes) {
+        return family == Family.META
+                ? Math.max(baseBytes / META_BASE_PART, Math.min(baseBytes, META_FILES * MAX_BYTES))
+                : baseBytes;
     }
 
     /** Returns the files that may be merged, newest first. */
@@ -69,7 +88,7 @@ final class Level0Merger {
                 .takeWhile(file -> file.level() == 0 && !file.isBeingCompacted())
                 .toList();
         boolean isWorthCompacting = baseBytes < Switch.LEVEL_0_MERGE_BASE_BYTES.value()
-                || waiting.stream().mapToLong(LiveFile::bytes).sum() > baseBytes / BASE_PART;
+                || waiting.stream().mapToLong(LiveFile::bytes).sum() > worthBytes(family, baseBytes);
         int keptFiles = isWorthCompacting ? database.targets(family).level0Files() : 0; // they trigger the compaction
         return waiting.subList(0, Math.max(0, waiting.size() - keptFiles));
     }

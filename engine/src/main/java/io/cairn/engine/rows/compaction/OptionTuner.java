@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * Changes the options of the column families while a store is in service. It chooses the sizes of files and compactions
- * itself, and has the {@link LevelSizer}, the {@link Level0Limits} and the {@link BlobCollection} choose the others.
+ * itself, and has the {@link LevelSizer}, the {@link Level0Limits}, the {@link BlobCollection} and the
+ * {@link ValueCompression} choose the others.
  *
  * <p>Each change makes RocksDB write an options file, so small changes are ignored, and none is made on a full disk.
  *
@@ -34,6 +35,7 @@ public final class OptionTuner {
     private final LevelSizer levels;
     private final Level0Limits level0;
     private final BlobCollection blobs;
+    private final ValueCompression compression;
     private long compactionBytes = Long.MAX_VALUE; // guarded by this
 
     /** Creates the tuner of a database that has just been opened, on a disk whose free space {@code freeBytes} reads. */
@@ -48,6 +50,7 @@ public final class OptionTuner {
         this.levels = levels;
         this.level0 = level0;
         this.blobs = new BlobCollection(database);
+        this.compression = new ValueCompression(database);
     }
 
     /** Accounts for a memtable that RocksDB has received, and for the {@link SstIngester#valueCompression}. */
@@ -55,6 +58,7 @@ public final class OptionTuner {
         for (Family family : Family.values()) {
             level0.flushed(family, memtable.table(family).bytes());
         }
+        compression.flushed(memtable);
         // Level 0 keeps its size in bytes, unless that would take too many compressed files.
         double excess = database.tuning().compressesTop(LevelTargets.RAISED_FAMILY)
                 ? Math.max(1, valueCompression / LevelTargets.COMPRESSED_FILES_FACTOR)
@@ -80,7 +84,8 @@ public final class OptionTuner {
                                 level0.fit(family, levels.fit(family, current.targets(), spareBytes)),
                                 fitsFiles ? fileBytes(sstBytes, current.fileBytes()) : current.fileBytes(),
                                 Math.min(compactionBytes, start.compactionBytes()),
-                                blobs.cutoff(family, current.blobCutoff(), usableBytes)));
+                                blobs.cutoff(family, current.blobCutoff(), usableBytes),
+                                compression.isWanted(family, current.isCompressed())));
             });
         }
     }

@@ -10,7 +10,7 @@ import net.jpountz.lz4.LZ4Factory;
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class CompressionSample {
+public final class CompressionSample {
     private static final int SAMPLES_PER_RUN = 16;
 
     /** Keys are not sampled. They are assumed to compress if they make up more than one part in this many. */
@@ -28,7 +28,7 @@ final class CompressionSample {
     }
 
     /** Whether any of several samples, spread evenly over the rows, shrinks. */
-    static boolean shrinks(SortedRun rows, int blockBytes) {
+    public static boolean shrinks(SortedRun rows, int blockBytes) {
         for (int i = 0; i < SAMPLES_PER_RUN; i++) {
             CompressionSample sample = new CompressionSample(blockBytes);
             for (rows.seekToIndex((int) ((long) rows.size() * i / SAMPLES_PER_RUN));

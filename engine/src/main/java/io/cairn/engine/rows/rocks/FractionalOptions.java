@@ -1,8 +1,7 @@
 package io.cairn.engine.rows.rocks;
 
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.MethodType;
 import java.math.BigDecimal;
+import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -38,18 +37,9 @@ final class FractionalOptions {
         }
     }
 
-    /** A change of one option. RocksDB's builder and parser always print a point, so this uses their constructor. */
+    /** A change of one option. RocksDB's builder and parser always print a point. */
     static MutableColumnFamilyOptions change(String name, double value) {
-        try {
-            Class<MutableColumnFamilyOptions> type = MutableColumnFamilyOptions.class;
-            return (MutableColumnFamilyOptions) MethodHandles.privateLookupIn(type, MethodHandles.lookup())
-                    .findConstructor(type, MethodType.methodType(void.class, String[].class, String[].class))
-                    .invoke(new String[] {name}, new String[] {text(BigDecimal.valueOf(value))});
-        } catch (RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new IllegalStateException("this version of RocksDB lacks the constructor of its mutable options", e);
-        }
+        return OptionString.change(Map.of(name, text(BigDecimal.valueOf(value))));
     }
 
     private static String text(BigDecimal value) {

@@ -1,11 +1,15 @@
 package io.cairn.engine.rows.rocks;
 
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.MethodType;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
+import java.util.stream.Stream;
+import org.rocksdb.MutableColumnFamilyOptions;
 
 /**
  * The operator's RocksDB options, in the form {@code name=value;name={name=value;name=value}}, and the rules for them.
@@ -99,6 +103,22 @@ public final class OptionString {
             throw new IllegalArgumentException("unbalanced braces: " + text.substring(from));
         }
         return text.length();
+    }
+
+    /** A change of options that RocksDB's builder and parser cannot express, so this uses their constructor. */
+    static MutableColumnFamilyOptions change(Map<String, String> options) {
+        String[] names = options.keySet().toArray(String[]::new);
+        String[] values = Stream.of(names).map(options::get).toArray(String[]::new);
+        try {
+            Class<MutableColumnFamilyOptions> type = MutableColumnFamilyOptions.class;
+            return (MutableColumnFamilyOptions) MethodHandles.privateLookupIn(type, MethodHandles.lookup())
+                    .findConstructor(type, MethodType.methodType(void.class, String[].class, String[].class))
+                    .invoke(names, values);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new IllegalStateException("this version of RocksDB lacks the constructor of its mutable options", e);
+        }
     }
 
     boolean has(String name) {

@@ -387,7 +387,8 @@ public final class RocksDatabase {
     /** Changes the options of a column family, if they differ. RocksDB then writes an options file. */
     public void setOptions(Family family, MutableOptions next) {
         work("change its options", open -> {
-            for (MutableColumnFamilyOptions change : options(family).changesTo(next)) {
+            for (MutableColumnFamilyOptions change :
+                    options(family).changesTo(next, isOn -> tuning().compression(family, isOn))) {
                 open.setOptions(handle(family), change);
             }
         });

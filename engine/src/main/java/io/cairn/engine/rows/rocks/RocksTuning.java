@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.BlockBasedTableConfig;
@@ -88,6 +89,13 @@ public final class RocksTuning implements AutoCloseable {
             "soft_pending_compaction_bytes_limit",
             "hard_pending_compaction_bytes_limit");
 
+    /** The options that {@code ValueCompression} changes. */
+    private static final List<String> COMPRESSION_OPTIONS =
+            List.of("compression", "compression_per_level", "bottommost_compression");
+
+    private static final String NO_COMPRESSION = "kNoCompression";
+    private static final String LZ4 = "kLZ4Compression";
+
     /** With fewer open files, the reads of a raised level 0 would keep closing and reopening its files. */
     private static final int SIZED_OPEN_FILES = 8 * LevelTargets.RAISED_FILES;
 
@@ -123,6 +131,7 @@ public final class RocksTuning implements AutoCloseable {
     private final RocksOptions options;
     private final Purpose purpose;
     private final boolean sizesLevels;
+    private final boolean suspendsLz4;
     private final Deque<AutoCloseable> owned = new ArrayDeque<>();
     private final Cache cache;
     private final Statistics statistics;
@@ -140,6 +149,8 @@ public final class RocksTuning implements AutoCloseable {
         this.sizesLevels = purpose == Purpose.LIVE
                 && options.openFilesLimit() >= SIZED_OPEN_FILES * options.flushThreads()
                 && LEVEL_OPTIONS.stream().noneMatch(new OptionString(options.familyOptions())::has);
+        this.suspendsLz4 = compressionName().equals(LZ4)
+                && COMPRESSION_OPTIONS.stream().noneMatch(new OptionString(options.familyOptions())::has);
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
         own(options.pool().count(cache::getUsage));
@@ -268,8 +279,20 @@ public final class RocksTuning implements AutoCloseable {
         return familyOptions(family).bottommostCompressionType() == CompressionType.LZ4_COMPRESSION;
     }
 
+    /** Whether {@code ValueCompression} may suspend LZ4, which it leaves to an operator who sets RocksDB's options for it. */
+    public boolean suspendsLz4() {
+        return suspendsLz4;
+    }
+
+    /** Returns the options that suspend or resume the compression of a column family. */
+    Map<String, String> compression(Family family, boolean isOn) {
+        return Map.of(
+                "compression_per_level", isOn ? compressionPerLevel(family) : NO_COMPRESSION,
+                "bottommost_compression", isOn ? compressionName() : NO_COMPRESSION);
+    }
+
     /** The size of a data block. Large ones are smaller in VALUES, where a read needs only one row of a block. */
-    int blockBytes(Family family) {
+    public int blockBytes(Family family) {
         int bytes = options.blockBytes();
         return family == Family.VALUES
                 ? Math.max(bytes / VALUE_BLOCKS, Math.min(bytes, RocksOptions.BLOCK_BYTES))
@@ -308,7 +331,7 @@ public final class RocksTuning implements AutoCloseable {
         ColumnFamilyOptions of = familyOptions(family);
         long fileBytes = of.targetFileSizeBase();
         long compactionBytes = of.maxCompactionBytes() != 0 ? of.maxCompactionBytes() : COMPACTION_FILES * fileBytes;
-        return new MutableOptions(targets, fileBytes, compactionBytes, of.blobGarbageCollectionAgeCutoff());
+        return new MutableOptions(targets, fileBytes, compactionBytes, of.blobGarbageCollectionAgeCutoff(), true);
     }
 
     ColumnFamilyOptions familyOptions(Family family) {
@@ -509,8 +532,8 @@ public final class RocksTuning implements AutoCloseable {
 
     private String compressionName() {
         return switch (options.compression()) {
-            case NONE -> "kNoCompression";
-            case AUTO, LZ4, LZ4_EARLY -> "kLZ4Compression";
+            case NONE -> NO_COMPRESSION;
+            case AUTO, LZ4, LZ4_EARLY -> LZ4;
             case ZSTD -> "kZSTD";
         };
     }

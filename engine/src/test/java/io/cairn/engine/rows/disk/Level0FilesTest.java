@@ -122,10 +122,30 @@ class Level0FilesTest {
 
     @Test
     void aLevel0ThatIsWorthItsCompactionIsLeftToRocksDb() {
+        flush(IntStream.range(0, ROWS * 2 / 3));
+        flushSmallFiles(5);
+        store.compactions().mergeLevel0(Long.MAX_VALUE);
+        assertEquals(2, names(true).size());
+
         flush(IntStream.range(0, ROWS / 2));
         flushSmallFiles(5);
         store.compactions().mergeLevel0(Long.MAX_VALUE);
-        assertEquals(6, names(true).size());
+        assertEquals(8, names(true).size());
+    }
+
+    @Test
+    void tinyFlushesAreMergedBeyondTheSizeOfAMemtable() {
+        store.close();
+        store = RocksRowStore.open(directory.resolve("rows"), OPTIONS.withWriteBufferBytes(512 << 10));
+        List<String> base = names(false);
+        for (int i = 0; i < 60; i++) {
+            flush(random.ints(40, 0, ROWS));
+            store.compactions().mergeLevel0(Long.MAX_VALUE);
+            assertTrue(names(true).size() <= 7, names(true).toString());
+        }
+        assertTrue(files(Family.EXPIRES, true).stream().anyMatch(file -> file.size() > 512 << 10));
+        assertEquals(base, names(false));
+        check(store, model);
     }
 
     @Test
