@@ -211,7 +211,7 @@ final class MetaIndex implements NewerRows {
     // ---- sampling
 
     /**
-     * Draws a random meta row from the keys as the batch sees them. Returns null if there are no keys or almost none.
+     * Draws a random meta row from the keys as the batch sees them. Returns null if the draw has found no key.
      *
      * @param counts selects the eligible keys
      * @param stored the number of eligible keys in the store
@@ -229,11 +229,14 @@ final class MetaIndex implements NewerRows {
                 return pick(created(counts, drawn - stored));
             }
             RowCursor.Pick pick = draw.get();
-            MetaOverlay.Entry own = pick == null ? null : entry(pick.key());
-            if (own == null && pick != null) {
+            if (pick == null) {
+                return null; // The count may be too high, and a draw from an empty store is slow.
+            }
+            MetaOverlay.Entry own = entry(pick.key());
+            if (own == null) {
                 return pick;
             }
-            if (own != null && own.row != null) {
+            if (own.row != null) {
                 return pick(own);
             }
         }

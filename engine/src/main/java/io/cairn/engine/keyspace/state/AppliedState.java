@@ -264,6 +264,11 @@ public final class AppliedState {
         return own;
     }
 
+    /** Returns a search for the spaces that have keys in the rows to which this state belongs. */
+    public KeySearch search(RowView view, ReadMode mode) {
+        return new KeySearch(this::namespace, this::keysOf, (from, to) -> view.cursor(Family.META, from, to, mode));
+    }
+
     /** Returns the space of a key: its database, or its slot in cluster mode. */
     public int space(int db, byte[] key) {
         return hasSlots ? KeySlot.of(key) : db;
