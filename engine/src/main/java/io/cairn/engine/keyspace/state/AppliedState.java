@@ -539,11 +539,6 @@ public final class AppliedState {
         }
     }
 
-    /** Returns a search in the committed rows that belong to this state. */
-    public KeySearch search(RowView rows, ReadMode mode) {
-        return new KeySearch(this::namespace, this::keysOf, (from, to) -> rows.cursor(Family.META, from, to, mode));
-    }
-
     /** Throws unless the stored databases beyond the configured number are empty. */
     private static void requireNoKeys(RowView view, int[] stored, int databases) {
         BitSet beyond = new BitSet();
