@@ -39,6 +39,7 @@ public record MemberNote(
         SettingsNote settings,
         int processToken) {
     private static final int AT = 2216;
+    private static final int USERS_DIGEST_AT = 2;
     private static final int TOKEN_AT = 27;
 
     /** The note of a node that has nothing to report yet. */
@@ -61,6 +62,11 @@ public record MemberNote(
                 ReadState.of(in.get()),
                 new SettingsNote(in.getInt(), in.getInt(), in.get() != 0),
                 in.getShort(TOKEN_AT) & 0xffff);
+    }
+
+    /** Sets the digest of the users in a serialized message to 0, which is also what a cluster node sends there. */
+    public static void eraseUsersDigest(ByteBuffer message) {
+        message.putLong(AT + USERS_DIGEST_AT, 0);
     }
 
     /** Turns a serialized message into one of {@link BusProtocol#GROUP} that carries this note. */

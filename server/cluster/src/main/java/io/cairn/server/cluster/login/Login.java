@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -26,12 +27,17 @@ import org.jspecify.annotations.Nullable;
  * <p>A proof is an HMAC, keyed with the hash of a password, of a value from an ephemeral key agreement. Therefore:
  *
  * <ul>
- *   <li>The password never travels, and neither an eavesdropper nor a refused connector gets anything against which it
- *       could test guesses.
+ *   <li>The password never travels, and an eavesdropper gets nothing against which it could test guesses offline.
+ *   <li>Neither does a connector that knows no accepted password. If it is admitted nevertheless, the acceptor proves only
+ *       the passwords that the connector has proved itself.
  *   <li>A proof is valid only for one side of one connection, so it can be neither replayed nor reflected.
  *   <li>A relay that replaces the public keys invalidates the proofs. One that does not can neither read nor change the
  *       messages.
  * </ul>
+ *
+ * <p>The connector has to prove first. Whoever answers at an address that a node connects to can therefore test guesses
+ * offline, against {@code masterauth} and the passwords of the user that its HELLO names. A peer that is admitted without a
+ * login can make the node connect to it. Long random passwords or TLS on the bus protect against that.
  *
  * <p>A server stores only the hashes of passwords, so the hash suffices for a login.
  *
@@ -79,6 +85,7 @@ public final class Login {
     private Frame.Type expected = Frame.Type.HELLO;
     private String peerId = "";
     private String peerUser = "";
+    private List<String> answer = List.of(); // the passwords that an acceptor proves
     private @Nullable SharedSecret secret;
     private @Nullable FrameCipher sending;
     private @Nullable FrameCipher receiving;
@@ -105,18 +112,23 @@ public final class Login {
             agree(frame.body());
             expected = Frame.Type.PROOFS;
             if (side == Side.CONNECTOR) {
-                prove();
+                prove(passwords.offered(peerUser));
             }
             return null;
         }
         expected = Frame.Type.DATA;
-        return new Peer(peerId, verify(frame.body()));
+        boolean hasProved = !proved(passwords.accepted(), frame.body()).isEmpty();
+        if (side == Side.ACCEPTOR) {
+            List<String> offered = passwords.offered(peerUser);
+            answer = hasProved ? offered : proved(offered, frame.body());
+        }
+        return new Peer(peerId, hasProved);
     }
 
     /** Completes the handshake with a peer that is admitted, with or without a proof. */
     public void admit() {
         if (side == Side.ACCEPTOR) {
-            prove();
+            prove(answer);
         }
         sending = secret().cipher(side);
         receiving = secret().cipher(side.other());
@@ -154,27 +166,30 @@ public final class Login {
                 keys.getPrivate(), Arrays.copyOfRange(other, ID_BYTES, USER_AT), concat(length, first, second));
     }
 
-    private void prove() {
-        byte[][] proofs = passwords.offered(peerUser).stream()
+    private void prove(List<String> hashes) {
+        byte[][] proofs = hashes.stream()
                 .limit(MAX_PROOFS)
                 .map(hash -> secret().proof(side, hash))
                 .toArray(byte[][]::new);
         out.accept(new Frame(Frame.Type.PROOFS, concat(proofs)));
     }
 
-    private boolean verify(byte[] proofs) throws LoginException {
+    /** Returns those of the hashes that the peer has proved. */
+    private List<String> proved(List<String> hashes, byte[] proofs) throws LoginException {
         int size = SharedSecret.PROOF_BYTES;
         if (proofs.length % size != 0 || proofs.length > MAX_PROOFS * size) {
             throw new LoginException("PROOFS of " + proofs.length + " bytes");
         }
-        boolean hasProved = false;
-        for (String hash : passwords.accepted()) {
+        List<String> proved = new ArrayList<>();
+        for (String hash : hashes) {
             byte[] right = secret().proof(side.other(), hash);
             for (int at = 0; at < proofs.length; at += size) {
-                hasProved |= MessageDigest.isEqual(right, Arrays.copyOfRange(proofs, at, at + size));
+                if (MessageDigest.isEqual(right, Arrays.copyOfRange(proofs, at, at + size))) {
+                    proved.add(hash);
+                }
             }
         }
-        return hasProved;
+        return proved;
     }
 
     private SharedSecret secret() {

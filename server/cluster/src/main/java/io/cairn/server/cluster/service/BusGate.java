@@ -2,6 +2,7 @@ package io.cairn.server.cluster.service;
 
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.MemberNote;
 import io.cairn.server.cluster.bus.MessageReader;
 import io.cairn.server.cluster.bus.MessageReader.NoBusException;
 import io.cairn.server.cluster.bus.MessageWriter;
@@ -60,6 +61,7 @@ final class BusGate {
     private @Nullable ByteBuffer opener;
     private boolean isHolding;
     private boolean hasLoggedIn;
+    private boolean hasFailedLogin;
     private boolean hasReceived;
     private boolean isFramed;
     private boolean isRecorded;
@@ -86,7 +88,9 @@ final class BusGate {
             heldBytes.addAndGet(message.remaining());
             if (opener == null && (type == BusMessage.Type.PING || type == BusMessage.Type.MEET)) {
                 opener = message;
-                channel.writeAndFlush(Unpooled.wrappedBuffer(MessageWriter.marked(message, Header.Mark.LOGIN)));
+                ByteBuffer request = MessageWriter.marked(message, Header.Mark.LOGIN);
+                MemberNote.eraseUsersDigest(request); // The peer could test guesses of passwords against it.
+                channel.writeAndFlush(Unpooled.wrappedBuffer(request));
             }
         } else {
             write(message);
@@ -125,7 +129,7 @@ final class BusGate {
 
     private void handle(Frame frame) throws NoBusException, LoginException {
         if (frame.type() == Frame.Type.REFUSAL) {
-            admission.refused().add(peerAddress(), BusRefusal.of(frame), true);
+            recordRefusal(BusRefusal.of(frame), true);
             state = State.REFUSED;
             channel.close();
         } else if (state == State.ENCRYPTED) {
@@ -225,13 +229,23 @@ final class BusGate {
         if (reason == null) {
             return false;
         }
-        admission.refused().add(peerAddress(), reason, false);
+        recordRefusal(reason, false);
         if (isFramed || (state == State.OPENING && side == Side.ACCEPTOR && knowsLogin())) {
             channel.writeAndFlush(Unpooled.wrappedBuffer(reason.frame().encode()));
         }
         state = State.REFUSED;
         channel.close();
         return true;
+    }
+
+    private void recordRefusal(BusRefusal reason, boolean isByPeer) {
+        admission.refused().add(peerAddress(), reason, isByPeer);
+        hasFailedLogin = reason != BusRefusal.UNRELATED;
+    }
+
+    /** Returns whether either side has refused the other for a wrong or missing password. */
+    boolean hasFailedLogin() {
+        return hasFailedLogin;
     }
 
     private boolean knowsLogin() {

@@ -86,6 +86,15 @@ class LoginTest {
     }
 
     @Test
+    void anAcceptorProvesNothingToAPeerThatItAdmitsWithoutAProof() throws LoginException {
+        connector = new End(Side.CONNECTOR);
+        exchangeHellos();
+        assertFalse(acceptor.isConvincedBy(connector.sent.remove()));
+        acceptor.login.admit();
+        assertEquals(0, acceptor.sent.remove().body().length);
+    }
+
+    @Test
     void aRecordedHandshakeFailsOnAnotherConnection() throws LoginException {
         assertNull(connector.login.receive(acceptor.sent.remove()));
         List<Frame> recorded = List.copyOf(connector.sent);

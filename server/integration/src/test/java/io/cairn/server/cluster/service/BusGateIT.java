@@ -12,6 +12,7 @@ import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.bus.BusMessage;
 import io.cairn.server.cluster.bus.Extensions;
 import io.cairn.server.cluster.bus.Header;
+import io.cairn.server.cluster.bus.MemberNote;
 import io.cairn.server.cluster.bus.MessageReader;
 import io.cairn.server.cluster.bus.MessageWriter;
 import io.cairn.server.cluster.login.Login;
@@ -179,6 +180,24 @@ class BusGateIT {
         String used = "requirepass app, user replica on >secret, masteruser replica, masterauth secret";
         assertTrue(connects(defined, used));
         assertTrue(connects(used, defined));
+    }
+
+    @Test
+    void anAcceptorWithoutALoginOfItsOwnProvesWhatTheConnectorHasProved() throws Exception {
+        assertTrue(connects("requirepass secret, masterauth secret", "user default on nopass, masterauth secret"));
+        assertTrue(connects(
+                "requirepass app, masterauth app", "user replica on >secret, masteruser replica, masterauth app"));
+    }
+
+    @Test
+    void theRequestForALoginHasNoDigestOfTheUsers() {
+        MemberNote empty = MemberNote.EMPTY;
+        MemberNote note = new MemberNote(
+                0, 12_345, empty.standing(), empty.promotionReason(), empty.readState(), empty.settings(), 0);
+        End connector = new End(Side.CONNECTOR, LOCAL, "requirepass secret");
+        connector.gate.send(BusMessage.Type.MEET, note.addTo(meet(STRANGER)));
+        ByteBuf request = connector.channel.readOutbound();
+        assertEquals(MessageWriter.marked(empty.addTo(meet(STRANGER)), Header.Mark.LOGIN), request.nioBuffer());
     }
 
     @Test
