@@ -146,6 +146,54 @@ class SharedSettingsIT {
     }
 
     @Test
+    void aMemberThatHasMissedTheReplicationPasswordAdmitsNoRevokedLogin() throws Exception {
+        ConfiguredGroup configured =
+                new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
+        Node primary = configured.awaitPrimary();
+        Node absent = configured.nodes().without(primary).get(0);
+        absent.stop();
+        primary.text("ACL", "DELUSER", "app");
+        for (Node node : configured.nodes().without(absent)) {
+            node.text("ACL", "SETUSER", "replica", "resetpass", ">new");
+            node.text("CONFIG", "SET", "masterauth", "new");
+        }
+        absent.logInAs("replica", ConfiguredGroup.initial("replica"));
+        absent.start();
+        Await.await("the bus refuses it for longer than a start waits for an answer", () -> {
+            assertContains("LOADING", absent.reply("AUTH", "app", ConfiguredGroup.initial("app")));
+            return Long.parseLong(Await.field(absent.text("INFO", "server"), "uptime_in_seconds")) > 4;
+        });
+        for (Node node : configured.nodes().without(absent)) {
+            assertContains("wrong_password", node.text("INFO", "cluster"));
+            node.text("ACL", "SETUSER", "replica", ">" + ConfiguredGroup.initial("replica"));
+        }
+        Await.await(
+                "the users arrive",
+                () -> absent.reply("AUTH", "app", ConfiguredGroup.initial("app"))
+                        .contains("WRONGPASS"));
+    }
+
+    @Test
+    @Tag("full")
+    void anEmptiedMemberThatCannotFollowSuspendsTheUsersOfItsFiles() throws Exception {
+        Node primary = createInProcess();
+        Node emptied = nodes.without(primary).get(0);
+        primary.text("ACL", "DELUSER", "retired");
+        emptied.kill();
+        LocalFiles.deleteRecursively(emptied.directory());
+        primary.text("ACL", "SETUSER", "default", "-psync");
+        emptied.start();
+        primary.text("GROUP", "MEET", "127.0.0.1", emptied.port(), emptied.busPort());
+        Await.await(
+                "the user is suspended",
+                () -> emptied.reply("AUTH", "retired", "old").contains("LOADING"));
+        primary.text("ACL", "SETUSER", "default", "+@all");
+        Await.await(
+                "the users arrive",
+                () -> emptied.reply("AUTH", "retired", "old").contains("WRONGPASS"));
+    }
+
+    @Test
     @Tag("full")
     void aLoginThatWasRevokedWhileItsMemberWasAloneIsClosed() throws Exception {
         Node primary = createInProcess();

@@ -107,9 +107,9 @@ public final class GroupService implements PrimaryRoute {
         reads = new ReplicaReads(configuration, engine, replication);
         this.shared = shared;
         BusMembers members = new BusMembers(cluster);
-        gate = new LoginGate(cluster, replication, sessions, users, shared.isSharing() && members.hasJoined());
+        gate = new LoginGate(cluster, replication, sessions, users, shared);
         sharing = new SettingsReplication(shared, engine, replication, members, gate::received);
-        users.suspendWhile(name -> gate.isClosed() && shared.sharesUser(name) && !sharing.leads());
+        users.suspendWhile(name -> gate.suspends(name) && !sharing.leads());
         comparison = new SettingsComparison(configuration, sharing, engine.clock()::monotonicMillis);
         relays = new Relays(
                 this,

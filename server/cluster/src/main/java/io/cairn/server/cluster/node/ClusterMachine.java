@@ -370,6 +370,12 @@ public final class ClusterMachine {
         return nodes.find(sender) != null;
     }
 
+    /** Returns the ID of the node that this one has opened a link to, or null for an inbound link. */
+    public synchronized @Nullable String targetOf(Link link) {
+        KnownNode node = link.node;
+        return link.isOutgoing && node != null ? node.id() : null;
+    }
+
     /** Returns whether the node is a member that has joined without a login, and has never logged in since. */
     public synchronized boolean isExemptFromLogin(String id) {
         KnownNode node = nodes.find(id);

@@ -358,7 +358,17 @@ final class BusNetwork implements Executor, AutoCloseable {
             share.holds(0);
             Link ended = link;
             if (ended != null) {
+                reportFailedLogin(ended);
                 machine().closed(ended);
+            }
+        }
+
+        /** Only an outgoing link counts, because anybody can claim a member's ID on an inbound one. */
+        private void reportFailedLogin(Link ended) {
+            GroupBus bus = groupBus;
+            String member = bus != null && gate().hasFailedLogin() ? machine().targetOf(ended) : null;
+            if (bus != null && member != null) {
+                bus.loginFailed(member);
             }
         }
 

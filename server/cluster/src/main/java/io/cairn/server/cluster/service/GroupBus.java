@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.service;
 
+import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.MemberNote;
@@ -11,16 +12,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a standalone group adds to the cluster bus: the notes of its nodes.
+ * What a standalone group adds to the cluster bus: the notes of its nodes, and the logins to them that fail.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class GroupBus {
+    /** How long a failed login is remembered. It is repeated much sooner while the member is reachable. */
+    private static final long FAILED_LOGIN_MILLIS = 10_000;
+
     private final Supplier<Topology> topology;
     private final Map<String, MemberNote> notes = new ConcurrentHashMap<>();
     private final LongSupplier monotonicMillis;
     private final DuplicateIds duplicates = new DuplicateIds();
     private volatile MemberNote own = MemberNote.EMPTY;
+    private volatile long failedLoginMillis = Long.MIN_VALUE;
 
     GroupBus(Supplier<Topology> topology, LongSupplier monotonicMillis) {
         this.topology = topology;
@@ -55,6 +60,18 @@ public final class GroupBus {
     /** The IDs under which two processes have recently sent messages. */
     public List<String> duplicateIds() {
         return duplicates.current(monotonicMillis.getAsLong());
+    }
+
+    /** Whether this node has recently reached a member with which it has no password in common. */
+    public boolean hasFailedLogin() {
+        return failedLoginMillis > monotonicMillis.getAsLong() - FAILED_LOGIN_MILLIS;
+    }
+
+    void loginFailed(String id) {
+        ClusterNode node = topology.get().node(id);
+        if (node != null && !node.is(NodeFlag.HANDSHAKE)) {
+            failedLoginMillis = monotonicMillis.getAsLong();
+        }
     }
 
     void noted(String sender, MemberNote note) {

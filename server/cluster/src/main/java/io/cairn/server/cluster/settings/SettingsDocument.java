@@ -109,6 +109,20 @@ record SettingsDocument(
         return kept.hasValues() ? new SettingsDocument(revision, 0, isComplete, localUsers, kept.entries()) : EMPTY;
     }
 
+    /** This revision, which leaves these users to the files. */
+    SettingsDocument omitting(Set<Setting> users) {
+        Set<Setting> local = new TreeSet<>(localUsers);
+        if (isComplete) {
+            local.addAll(users);
+        }
+        return new SettingsDocument(
+                revision,
+                aclSave,
+                isComplete,
+                local,
+                without((setting, entry) -> users.contains(setting)).entries());
+    }
+
     /** Whether it records that the group does not share its settings. */
     boolean isTurnedOff() {
         return entries.containsKey(SHARING);

@@ -56,7 +56,8 @@ public final class SharedSettings {
     private volatile SettingsDocument document;
     private volatile boolean isSharing;
     private volatile @Nullable String memberText;
-    private volatile @Nullable String archiveText;
+    private volatile SettingsDocument published = EMPTY; // as of the last store
+    private volatile @Nullable Archived archived;
     private boolean isDirty = true;
 
     private SharedSettings(Configuration configuration, SettingsStore store) {
@@ -153,10 +154,27 @@ public final class SharedSettings {
         return memberText;
     }
 
-    /** The contents of the file that a restore creates, or null. */
+    /**
+     * The contents of the file that a restore creates, or null. It omits the replication user, whose hash opens the bus.
+     * That user is determined here, because a change of {@code masteruser} leaves the document as it is.
+     */
     public @Nullable String archiveText() {
-        return archiveText;
+        SettingsDocument source = published;
+        Setting user = live.replicationUser();
+        Set<Setting> omitted = isShareable(user) ? Set.of() : Set.of(user);
+        Archived last = archived;
+        if (last == null || !last.source().equals(source) || !last.omitted().equals(omitted)) {
+            last = new Archived(source, omitted, text(source.omitting(omitted).detached()));
+            archived = last;
+        }
+        return last.text();
     }
+
+    /** The last result of {@link #archiveText}, which is polled. */
+    private record Archived(
+            SettingsDocument source,
+            Set<Setting> omitted,
+            @Nullable String text) {}
 
     /**
      * Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. Any other
@@ -186,6 +204,12 @@ public final class SharedSettings {
     /** Whether the group decides who may log in under this name. */
     public boolean sharesUser(String name) {
         return isSharing && isShared(Setting.user(name));
+    }
+
+    /** Like {@link #sharesUser}, for a node whose group shares. Until it has received a document, any user may be in it. */
+    public boolean mayShareUser(String name) {
+        Setting user = Setting.user(name);
+        return isSharing ? isShared(user) : live.isShareable(user) && !rescued.contains(user);
     }
 
     /** The settings that commands have changed. A deleted user is among them while this node's files define it. */
@@ -356,11 +380,11 @@ public final class SharedSettings {
     private void publish() {
         long turnedOff = document.entry(SHARING).revision();
         memberText = text(isSharing ? document : turnedOff > 0 ? EMPTY.turnedOff(turnedOff) : EMPTY);
-        archiveText = text(document.detached());
+        published = document;
     }
 
-    private static @Nullable String text(SettingsDocument published) {
-        return published.equals(EMPTY) ? null : SettingsText.encode(published);
+    private static @Nullable String text(SettingsDocument source) {
+        return source.equals(EMPTY) ? null : SettingsText.encode(source);
     }
 
     /** Rewrites the file if it is corrupt or missing, and returns whether it was intact. */

@@ -159,6 +159,20 @@ class SharedSettingsTest {
     }
 
     @Test
+    void theArchiveOmitsAReplicationUserThatWasShared() throws IOException {
+        start("user app on >secret");
+        editor().turnOn();
+        settings.store();
+        String hash = users.find("app").user().hashes().get(0);
+        assertTrue(settings.archiveText().contains(hash));
+        set("masteruser", "app");
+        assertFalse(settings.archiveText().contains(hash));
+        Files.writeString(file(), settings.archiveText());
+        restart("--group-enabled", "no");
+        assertEquals(List.of(hash), users.find("app").user().hashes());
+    }
+
+    @Test
     void theStoredChoiceOverridesTheDirective() throws IOException {
         start("group-share-settings no");
         receive(TIMEOUT, "2");
