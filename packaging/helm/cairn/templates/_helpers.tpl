@@ -256,6 +256,17 @@ envFrom:
 {{- toYaml $options }}
 {{- end }}
 
+{{/* The configuration and the password options of the servers as one file, with the names of Secrets as passwords. */}}
+{{- define "cairn.definitions" -}}
+{{ include "cairn.conf" . }}
+{{- if .Values.auth.enabled }}
+{{- $options := concat (include "cairn.passwords" . | fromYamlArray) (include "cairn.replicationLogin" . | fromYamlArray) }}
+{{- $lines := printf " %s" (join " " $options) | replace " --" "\n" }}
+{{- $lines = regexReplaceAllLiteral "\\$\\(\\w*SECOND\\w*\\)" $lines (toString .Values.auth.secondSecretName) }}
+{{- regexReplaceAllLiteral "\\$\\(\\w+\\)" $lines (toString .Values.auth.secretName) }}
+{{- end }}
+{{- end }}
+
 {{/* The options of the tools in a node's pod. The password of default may have changed at runtime.
 Their containers set isNodeTool, which puts the password of this user into REDISCLI_AUTH. */}}
 {{- define "cairn.toolOptions" -}}

@@ -7,6 +7,10 @@ data:
   replicationUser: {{ include "cairn.replicationUser" . }}
   cairn.conf: |
     {{- include "cairn.conf" . | trim | nindent 4 }}
+  {{- if eq .Values.mode "group" }}
+  definitions: |
+    {{- include "cairn.definitions" . | trim | nindent 4 }}
+  {{- end }}
   java.security: |
     {{- include "cairn.javaSecurity" . | nindent 4 }}
   {{- if ne .Values.mode "standalone" }}

@@ -3,6 +3,7 @@
 {{- /*
 A restart changes no shared user or directive, so this Job sets those that the release defines, with commands on the
 primary. It gets the file and the password options of the servers, and does not depend on how many pods are replaced yet.
+It applies only the definitions that differ from those applied last, so that it undoes no command that has run since.
 */}}
 apiVersion: batch/v1
 kind: Job
@@ -19,6 +20,8 @@ spec:
         {{- include "cairn.selector" (list . "settings") | nindent 8 }}
     spec:
       {{- include "cairn.pod" (list . $name) | nindent 6 }}
+        - name: applied
+          configMap: {name: {{ $name }}-applied, optional: true}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}
         {{- end }}
@@ -26,10 +29,14 @@ spec:
       containers:
         - name: settings
           {{- include "cairn.container" (list . .Values.image .Values.toolResources (dict "volumeMounts" .Values.extraVolumeMounts)) | nindent 10 }}
+            - {name: applied, mountPath: /etc/cairn-applied, readOnly: true}
           command:
             - cairn
             - group
             - apply
+            - --changed-between
+            - /etc/cairn-applied/definitions
+            - /etc/cairn/definitions
             - --timeout=600
             - --host={{ $name }}-0.{{ include "cairn.domain" (list . "node") }}
             - --port={{ .Values.ports.client }}
@@ -41,4 +48,20 @@ spec:
             {{- include "cairn.passwords" . | nindent 12 }}
             {{- include "cairn.replicationLogin" . | nindent 12 }}
             {{- end }}
+---
+{{- /*
+The definitions that were applied last. As a hook after the Job, it is replaced only once that has succeeded, and also in
+a rollback, which renders no template.
+*/}}
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  {{- include "cairn.metadata" (list . "settings" (printf "%s-applied" $name)) | nindent 2 }}
+  annotations:
+    helm.sh/hook: post-install,post-upgrade,post-rollback
+    helm.sh/hook-weight: "1"
+    helm.sh/hook-delete-policy: before-hook-creation
+data:
+  definitions: |
+    {{- include "cairn.definitions" . | trim | nindent 4 }}
 {{- end }}

@@ -145,6 +145,7 @@ class ChartIT {
                 assertEquals("OK", writer.call(awaitThreeMembers(writer), "ACL", "SETUSER", "default", ">fresh"));
                 writer.password("fresh");
                 assertEquals("OK", writer.call(writer.primary(), "CONFIG", "SET", "requirepass", "fresh"));
+                release.apply("upgradeWhenNotReady=true"); // An upgrade that changes no definition needs no login.
                 deletePrimaryVolume(release, writer);
                 for (Pod pod : release.pods("server")) {
                     assertTrue(

@@ -129,6 +129,46 @@ class GroupLoginsIT {
         assertEquals("[admin, default, replica, runtime]", group.awaitPrimary().text("ACL", "USERS"));
     }
 
+    @Test
+    void aDeploymentAppliesOnlyTheDefinitionsThatHaveChanged() throws IOException {
+        ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
+        Node primary = group.awaitPrimary();
+        Path first = Files.copy(group.configFile(primary), testbed.directory().resolve("first.conf"));
+        Path second = Files.copy(first, testbed.directory().resolve("second.conf"));
+        ConfiguredGroup.edit(second, "^requirepass .*", "requirepass rotated\ntimeout 300");
+        primary.text("ACL", "DELUSER", "app");
+        primary.text("CONFIG", "SET", "cluster-node-timeout", Presets.NEVER_MILLIS - 1);
+
+        for (Path old : List.of(second, testbed.directory().resolve("absent.conf"))) {
+            CommandRun.of(
+                            "group",
+                            "apply",
+                            "-p",
+                            primary.port(),
+                            "-a",
+                            "wrong",
+                            "--changed-between",
+                            old,
+                            second,
+                            second)
+                    .exited(0);
+        }
+        group.assertLogin(false, "default", "rotated");
+        tool("group", "apply", "-p", primary.port(), "--changed-between", first, second, second)
+                .exited(0);
+        group.nodes().awaitInSync(2);
+        group.assertLogin(true, "default", "rotated");
+        ConfiguredGroup.edit(second, "^timeout .*", "directive-of-a-later-release yes");
+        tool("group", "apply", "-p", primary.port(), "--changed-between", second, first, first)
+                .exited(0);
+        group.nodes().awaitInSync(2);
+        group.assertLogin(false, "default", "rotated");
+        group.assertLogin(false, "app", initial("app"));
+        assertEquals(
+                "[timeout, 300, cluster-node-timeout, " + (Presets.NEVER_MILLIS - 1) + "]",
+                primary.text("CONFIG", "GET", "timeout", "cluster-node-timeout"));
+    }
+
     private static void restartAll(ConfiguredGroup group, String arguments) throws IOException {
         for (Node node : group.nodes()) {
             group.restart(node, arguments.split(" "));

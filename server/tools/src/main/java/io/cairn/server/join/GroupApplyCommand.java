@@ -3,14 +3,18 @@ package io.cairn.server.join;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.settings.Setting;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,6 +33,11 @@ import picocli.CommandLine.Parameters;
             "It runs CONFIG SET for the shareable directives and ACL SETUSER for the user lines. Without a line for default,"
                     + " requirepass replaces the passwords of that user. It skips the replication user and the users of an"
                     + " aclfile, for which there is ACL LOAD. What the configuration does not mention stays as it is.",
+            "",
+            "A definition replaces what commands have done since, so it revives a deleted user. To avoid that in a"
+                    + " repeated deployment, give --changed-between the configuration that was applied last and the new one."
+                    + " These files are only compared, so they may have placeholders for passwords. If the old one does not"
+                    + " exist, nothing is applied.",
             "",
             "See docs/operate/group.md."
         })
@@ -54,6 +63,13 @@ final class GroupApplyCommand implements Callable<Integer> {
             description = "Delete this user, unless the configuration defines it. It may be repeated")
     private List<String> deleted = List.of();
 
+    @Option(
+            names = "--changed-between",
+            arity = "2",
+            paramLabel = "FILE",
+            description = "Apply only the users and directives whose definitions differ between an old and a new file")
+    private List<Path> compared = List.of();
+
     @Mixin
     private Rounds rounds = new Rounds();
 
@@ -66,19 +82,51 @@ final class GroupApplyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        Configuration configuration = new Configuration();
+        SettingsDeployment deployment;
         try {
-            ConfigFile.load(
-                    configuration,
-                    Stream.concat(Stream.of(file), directives.stream()).toArray(String[]::new));
+            Configuration configuration = load(Stream.concat(Stream.of(file), directives.stream()));
+            deployment = new SettingsDeployment(configuration, deleted, selection(), console);
         } catch (ConfigException e) {
             throw new ToolException(String.valueOf(e.getMessage()), "cairn config check lists all errors", e);
         }
-        SettingsDeployment deployment = new SettingsDeployment(configuration, deleted, console);
+        if (!compared.isEmpty() && deployment.isEmpty()) {
+            console.line("there is no changed user or directive to apply");
+            return ExitStatus.SUCCESS;
+        }
         rounds.repeat(console, () -> {
             GroupNodes nodes = GroupNodes.of(server);
             deployment.applyTo(nodes.survey().primary().address(), nodes.login());
         });
         return ExitStatus.SUCCESS;
+    }
+
+    private Predicate<Setting> selection() throws ToolException {
+        if (compared.isEmpty()) {
+            return setting -> true;
+        }
+        if (compared.size() != 2) {
+            throw new ToolException("--changed-between is repeated", "give it once, with two files");
+        }
+        Definitions now = Definitions.of(load(Stream.of(compared.get(1).toString())));
+        Path old = compared.get(0);
+        if (Files.notExists(old)) {
+            console.line(old + " does not exist, so the group keeps its settings; cairn status shows what differs");
+            return setting -> false;
+        }
+        // The old file may be that of another release, or include a file that is gone.
+        Configuration before = new Configuration();
+        ConfigFile.load(before, List.of(old.toString()), line -> {}, (line, reason) -> {
+            if (line == null) {
+                throw new ConfigException(reason);
+            }
+            console.line("not compared: " + line.where() + ", " + reason);
+        });
+        return now.changesSince(Definitions.of(before))::contains;
+    }
+
+    private static Configuration load(Stream<String> arguments) {
+        Configuration configuration = new Configuration();
+        ConfigFile.load(configuration, arguments.toArray(String[]::new));
+        return configuration;
     }
 }

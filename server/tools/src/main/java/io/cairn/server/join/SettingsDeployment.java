@@ -1,10 +1,10 @@
 package io.cairn.server.join;
 
-import io.cairn.server.acl.Users;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.GroupDirectives;
+import io.cairn.server.settings.Setting;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.Login;
@@ -13,9 +13,8 @@ import io.cairn.server.tool.ServerSession;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -23,8 +22,20 @@ import java.util.stream.Stream;
  * connection, which a primary closes when it steps down, so none reaches a replica unnoticed.
  *
  * @param deleted the names of the users that must not exist, unless the configuration defines them
+ * @param selected the settings to apply; all others keep the values that the group has
  */
-record SettingsDeployment(Configuration configuration, List<String> deleted, Console console) {
+record SettingsDeployment(
+        Configuration configuration, List<String> deleted, Predicate<Setting> selected, Console console) {
+    /** Whether it has no command to run. */
+    boolean isEmpty() {
+        return userCommands().isEmpty()
+                && Definitions.of(configuration).directives().keySet().stream().noneMatch(this::isApplied);
+    }
+
+    private boolean isApplied(Directive directive) {
+        return configuration.origin(directive) != null && selected.test(Setting.directive(directive.name()));
+    }
+
     void applyTo(Address primary, Login login) throws IOException {
         try (ServerSession session = login.connect(primary.host(), primary.port())) {
             requireQuorum(primary, session);
@@ -52,8 +63,7 @@ record SettingsDeployment(Configuration configuration, List<String> deleted, Con
     /** One command sets them all, because a new limit with the old eviction policy could delete keys. */
     private void setDirectives(ServerSession session, Stream<Directive> directives) throws IOException {
         List<String> command = new ArrayList<>(List.of("CONFIG", "SET"));
-        for (Directive directive :
-                directives.filter(each -> configuration.origin(each) != null).toList()) {
+        for (Directive directive : directives.filter(this::isApplied).toList()) {
             String current =
                     Address.pairs(session, "CONFIG", "GET", directive.name()).get(directive.name());
             if (current != null && !current.equals(configuration.shown(directive))) {
@@ -65,38 +75,27 @@ record SettingsDeployment(Configuration configuration, List<String> deleted, Con
         }
     }
 
-    /** Names and rules have one character per byte, as in the lines of a configuration. */
     private void setUsers(ServerSession session) throws IOException {
-        Map<String, List<String>> users = new LinkedHashMap<>();
-        String password = configuration.text(Directives.REQUIREPASS);
-        configuration.userLines().forEach(line -> users.put(line.name(), concat(List.of("reset"), line.rules())));
-        List<String> line = users.getOrDefault(Users.DEFAULT, List.of());
-        boolean usesRequirepass = !password.isEmpty()
-                && configuration.text(Directives.ACLFILE).isEmpty()
-                && (line.isEmpty() || line.stream().anyMatch("nopass"::equalsIgnoreCase));
-        if (usesRequirepass) {
-            users.put(Users.DEFAULT, concat(line, List.of("resetpass", ">" + raw(password))));
-        }
-        String masteruser = configuration.text(Directives.MASTERUSER);
-        String replicationUser = masteruser.isEmpty() ? Users.DEFAULT : raw(masteruser);
-        for (Map.Entry<String, List<String>> user : users.entrySet()) {
-            if (!user.getKey().equals(replicationUser)) {
-                call(session, concat(List.of("ACL", "SETUSER", user.getKey()), user.getValue()));
-            }
-        }
-        for (String name : deleted.stream().map(SettingsDeployment::raw).toList()) {
-            if (!users.containsKey(name) && !name.equals(replicationUser)) {
-                call(session, List.of("ACL", "DELUSER", name));
-            }
+        for (List<String> command : userCommands()) {
+            call(session, command);
         }
     }
 
-    private static String raw(String text) {
-        return new String(text.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-    }
-
-    private static List<String> concat(List<String> first, List<String> second) {
-        return Stream.concat(first.stream(), second.stream()).toList();
+    private List<List<String>> userCommands() {
+        Definitions definitions = Definitions.of(configuration);
+        Predicate<String> isApplied =
+                name -> !name.equals(definitions.replicationUser()) && selected.test(Setting.user(name));
+        List<List<String>> commands = new ArrayList<>();
+        definitions.users().forEach((name, rules) -> {
+            if (isApplied.test(name)) {
+                commands.add(Definitions.concat(List.of("ACL", "SETUSER", name), rules));
+            }
+        });
+        deleted.stream()
+                .map(Definitions::raw)
+                .filter(name -> !definitions.users().containsKey(name) && isApplied.test(name))
+                .forEach(name -> commands.add(List.of("ACL", "DELUSER", name)));
+        return commands;
     }
 
     private static void call(ServerSession session, List<String> words) throws IOException {
