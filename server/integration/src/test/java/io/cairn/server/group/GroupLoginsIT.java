@@ -124,8 +124,8 @@ class GroupLoginsIT {
         tool("group", "apply", "-p", first.port(), "--delete-user", "app", group.configFile(first))
                 .exited(0);
         assertEquals(
-                "[timeout, 300, notify-keyspace-events, xE]",
-                group.awaitPrimary().text("CONFIG", "GET", "timeout", "notify-keyspace-events"));
+                "[notify-keyspace-events, xE]", group.awaitPrimary().text("CONFIG", "GET", "notify-keyspace-events"));
+        assertEquals("[timeout, 300]", group.awaitPrimary().text("CONFIG", "GET", "timeout"));
         assertEquals("[admin, default, replica, runtime]", group.awaitPrimary().text("ACL", "USERS"));
     }
 
@@ -164,9 +164,10 @@ class GroupLoginsIT {
         group.nodes().awaitInSync(2);
         group.assertLogin(false, "default", "rotated");
         group.assertLogin(false, "app", initial("app"));
+        assertEquals("[timeout, 300]", primary.text("CONFIG", "GET", "timeout"));
         assertEquals(
-                "[timeout, 300, cluster-node-timeout, " + (Presets.NEVER_MILLIS - 1) + "]",
-                primary.text("CONFIG", "GET", "timeout", "cluster-node-timeout"));
+                "[cluster-node-timeout, " + (Presets.NEVER_MILLIS - 1) + "]",
+                primary.text("CONFIG", "GET", "cluster-node-timeout"));
     }
 
     private static void restartAll(ConfiguredGroup group, String arguments) throws IOException {
