@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *       RocksDB's options.
  *   <li>{@code level0-merge} merges the small SST files of recent flushes.
  *   <li>{@code cache-review} finds out whether the store exceeds its caches, and saves the list of hot rows.
- *   <li>{@code value-scan} finds the long values that can be read without their heads.
+ *   <li>{@code key-scan} maintains the head table, and finds the long values that can be read without their heads.
  *   <li>{@code garbage} deletes the rows of dropped values, purges their key ranges and maintains rollback points.
  *   <li>{@code compaction} compacts the key ranges that have much garbage, does the work of COMPACT, and rewrites
  *       SST files that are outdated, tiny or worth recompressing.
@@ -105,7 +105,7 @@ public final class Janitor {
                 deletions,
                 new Task("garbage", () -> IDLE_MILLIS, context, this::collect),
                 new Task("level0-merge", () -> IDLE_MILLIS, context, this::mergeLevel0));
-        Task scans = new Task("value-scan", () -> IDLE_MILLIS, context, this::scanValues);
+        Task scans = new Task("key-scan", () -> IDLE_MILLIS, context, this::scanKeys);
         ReferenceCheck references =
                 new ReferenceCheck(context, data, () -> closed || space.isBelow(REPLACED_SPACE_FACTOR));
         Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
@@ -250,13 +250,16 @@ public final class Janitor {
         return false;
     }
 
-    /** Only a primary scans, because a replica assumes the heads for which it has hints. */
-    private boolean scanValues() {
+    /** A replica keeps the head table for its promotion. It scans no values, because it assumes the heads in its hints. */
+    private boolean scanKeys() {
         Keyspace keyspace = context.keyspace();
-        return context.primary()
-                && keyspace.failure() == null
-                && keyspace.store() instanceof DiskStore disk
-                && disk.scanValues();
+        if (keyspace.failure() != null || !(keyspace.store() instanceof DiskStore disk)) {
+            return false;
+        }
+        long keys = context.allowsUnreadOverwrites(keyspace) ? keyspace.state().allKeys() : 0;
+        boolean hasMoreHeads = disk.overwrites().maintain(keys, keyspace.state().allExpires());
+        boolean hasMoreValues = context.primary() && disk.scanValues(() -> context.awaitBatches(IDLE_MILLIS));
+        return hasMoreHeads || hasMoreValues;
     }
 
     private boolean collect() throws IOException {

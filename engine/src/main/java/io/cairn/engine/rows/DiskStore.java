@@ -52,12 +52,15 @@ public interface DiskStore extends RowStore {
 
     /**
      * Takes one step of the scan after which a long value is read without its head, and returns whether another is due.
-     * One thread calls this, each time after it has made sure that no batch with an {@linkplain #assumesHead assumed head}
-     * is in progress.
+     *
+     * @param awaitsBatches waits for the batches in progress, which may have assumed a head, or returns false
      */
-    boolean scanValues();
+    boolean scanValues(BooleanSupplier awaitsBatches);
 
-    /** Announces a write that has not read the head of its key. If it errs, it leaves a value row without a head. */
+    /** The head table. */
+    Overwrites overwrites();
+
+    /** Announces a replayed write that has not read the head of its key. If it errs, it leaves a value row without a head. */
     void assumesHead();
 
     /** The size to which the row cache can grow at present. */

@@ -9,9 +9,15 @@ import java.util.Comparator;
  * <p><i>Immutable.</i>
  *
  * @param needsValue false if the {@linkplain SplitRow head} is enough
+ * @param isOverwritten whether the command only overwrites the key, so that its {@link HeadFacts} are enough
  */
-public record WantedKey(int namespace, byte[] name, boolean needsValue) {
+public record WantedKey(int namespace, byte[] name, boolean needsValue, boolean isOverwritten) {
     /** The order of the rows. */
     public static final Comparator<WantedKey> ORDER =
             Comparator.comparingInt(WantedKey::namespace).thenComparing(WantedKey::name, Arrays::compareUnsigned);
+
+    /** Creates a key whose real head is needed. */
+    public WantedKey(int namespace, byte[] name, boolean needsValue) {
+        this(namespace, name, needsValue, false);
+    }
 }

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.HeadFacts;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowLimits;
 import io.cairn.engine.rows.RowSink;
@@ -52,8 +53,9 @@ public final class DryLoad {
      *
      * @param bytes the size of the files
      * @param filterAndIndexBytes the part of that which should fit into memory
+     * @param headTableBytes the memory with which no overwrite of a string needs a read
      */
-    public record Size(long bytes, long filterAndIndexBytes) {}
+    public record Size(long bytes, long filterAndIndexBytes, long headTableBytes) {}
 
     /** Selects the keys and receives their sizes. */
     public interface Listener {
@@ -79,6 +81,7 @@ public final class DryLoad {
     private long bytes;
     private long largestBytes;
     private boolean isTooLong;
+    private double headTableBytes;
 
     /** @param slots whether the keys are stored by hash slot, as in cluster mode */
     public DryLoad(Limits limits, boolean slots, Listener listener) {
@@ -132,7 +135,10 @@ public final class DryLoad {
             dataBytes += size.dataBytes();
             filterAndIndexBytes += size.filterAndIndexBytes();
         }
-        return new Size(Math.round(dataBytes + filterAndIndexBytes), Math.round(filterAndIndexBytes));
+        return new Size(
+                Math.round(dataBytes + filterAndIndexBytes),
+                Math.round(filterAndIndexBytes),
+                Math.round(headTableBytes));
     }
 
     /** Measures each row as it is put. */
@@ -153,7 +159,9 @@ public final class DryLoad {
             if (SplitRow.isLong(row)) {
                 measure(Family.VALUES, fullKey, row);
             }
-            measure(Family.META, fullKey, SplitRow.isLong(row) ? SplitRow.head(row) : row);
+            byte[] stored = SplitRow.isLong(row) ? SplitRow.head(row) : row;
+            measure(Family.META, fullKey, stored);
+            headTableBytes += HeadFacts.tableBytes(HeadFacts.of(stored));
         }
 
         @Override

@@ -33,6 +33,14 @@ public enum Switch {
     VALUE_SCAN_BYTES("cairn.value.scan.bytes", 8 << 10),
     /** A read begins with the value row while this percentage of similar keys has one. */
     VALUE_FIRST_PERCENT("cairn.value.first.percent", 85),
+    /** When a store that exceeds its row cache has a head table: with 0 never, with 1 if overwrites need it, with 2 always. */
+    HEAD_TABLE("cairn.head.table", 1),
+    /** The most memory for that table, whatever the memory pool has. With 0, it takes what it is worth from the pool. */
+    HEAD_TABLE_BYTES("cairn.head.table.bytes", 0),
+    /** The unit in which it takes memory: a power of two, and at least 128. */
+    HEAD_SEGMENT_BYTES("cairn.head.segment.bytes", 1 << 20),
+    /** The most keys that its scan reads with one cursor. */
+    HEAD_STEP_KEYS("cairn.head.step.keys", Integer.MAX_VALUE),
     /** When the point reader runs: with 0 never, with 1 in a store that exceeds the memory, with 2 always. */
     POINT_READS("cairn.point.reads", 1),
     /** A larger store counts as exceeding the memory. */

@@ -7,10 +7,13 @@ import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.hint.OldRow;
+import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.keyspace.lock.LockMode;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.DiskStore;
+import io.cairn.engine.rows.HeadFacts;
+import io.cairn.engine.rows.Overwrites;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SplitRow;
@@ -72,6 +75,8 @@ public abstract sealed class CommandBatch permits CommittableBatch {
 
     private boolean listsOldRows;
 
+    private boolean allowsUnreadOverwrites;
+
     CommandBatch(EngineContext context, int owner, boolean mayWaitForDisk, @Nullable DryRunReads dryRun) {
         this.context = context;
         this.owner = owner;
@@ -102,6 +107,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
                     && context.primary()
                     && !isDryRun()
                     && settings().usesOldRows(current());
+            allowsUnreadOverwrites = recordsHints && context.allowsUnreadOverwrites(current());
             mode.begin();
             events.begin();
         }
@@ -422,6 +428,61 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     }
 
     /**
+     * Like {@link #set}, for a command that is logged as a plain SET, and whose result does not depend on the old value. It
+     * may take the old state of a cold string from the head table instead of the disk.
+     */
+    public void overwrite(int db, byte[] key, byte[] row) {
+        Overwrites table = allowsUnreadOverwrites ? current().diskStore().overwrites() : null;
+        MetaOverlay.Entry entry = table == null ? null : assumeFrom(table, db, key);
+        if (entry == null) {
+            entry = loadAlive(db, key);
+            if (table != null && !isDryRun()) {
+                table.usedHead(entry.hash);
+            }
+        }
+        change(entry, row);
+    }
+
+    /** An exclusive batch records no hints. A replay has those of its primary, and checks a sample against the real heads. */
+    private MetaOverlay.@Nullable Entry assumeFrom(Overwrites table, int db, byte[] key) {
+        int namespace = namespace(db, key);
+        int hash = KeyHash.of(namespace, key);
+        if (mode.isStreaming()
+                || isExclusive()
+                || current().liveSize() != null
+                || !holds(hash)
+                || metas.find(hash, namespace, key) != null) {
+            return null;
+        }
+        long facts = table.find(hash, namespace, key);
+        if (facts == HeadFacts.NONE) {
+            return null;
+        }
+        byte[] placeholder = new OldString(HeadFacts.hasValueRow(facts), HeadFacts.expireAtMillis(facts)).placeholder();
+        if (mode.isHidden(placeholder)) {
+            return null; // the deletion of an expired key is logged and announced
+        }
+        if (!isDryRun()) {
+            table.assumed(key, facts);
+        }
+        MetaOverlay.Entry entry = metas.add(hash, db, namespace, key, placeholder, false);
+        entry.isAssumed = true;
+        entry.isFromHeadTable = true;
+        accessed(hash, placeholder, mode.areWritesQuiet());
+        dependencies.read(namespace, hash, placeholder, entry);
+        return entry;
+    }
+
+    /** Returns the entry of a key that the batch has loaded for writing, with its real head if it is unchanged. */
+    private MetaOverlay.@Nullable Entry loaded(int hash, int namespace, byte[] key) {
+        MetaOverlay.Entry entry = metas.size() > 0 ? metas.find(hash, namespace, key) : null;
+        if (entry != null && entry.showsPlaceholder()) {
+            entry.settle(access.meta(hash, namespace, key, false, false));
+        }
+        return entry;
+    }
+
+    /**
      * Like {@link #set}, for a change that readers of the value cannot see. It does not count as a modification for
      * WATCH.
      */
@@ -463,7 +524,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     MetaOverlay.Entry load(int db, byte[] key) {
         int namespace = namespace(db, key);
         int hash = KeyHash.of(namespace, key);
-        MetaOverlay.Entry entry = metas.find(hash, namespace, key);
+        MetaOverlay.Entry entry = loaded(hash, namespace, key);
         if (entry == null) {
             if (!holds(hash)) {
                 if (!held.shares(hash)) {
@@ -518,7 +579,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     }
 
     private byte @Nullable [] lookup(int namespace, byte[] key, int hash, boolean withValue) {
-        MetaOverlay.Entry entry = metas.size() > 0 ? metas.find(hash, namespace, key) : null;
+        MetaOverlay.Entry entry = loaded(hash, namespace, key);
         byte[] row;
         if (entry != null) {
             row = withValue ? complete(entry) : metas.untrimmed(entry, access);

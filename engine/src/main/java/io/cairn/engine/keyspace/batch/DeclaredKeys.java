@@ -22,18 +22,25 @@ public final class DeclaredKeys {
     private final Keyspace keyspace;
     private final DiskStore store;
     private final ParallelReads parallel;
+    private final boolean allowsUnreadOverwrites;
     private final List<WantedKey> cold = new ArrayList<>();
     private final List<DiskWait> owners = new ArrayList<>(); // of the cold keys
 
-    DeclaredKeys(Keyspace keyspace, ParallelReads parallel) {
-        this.keyspace = keyspace;
+    DeclaredKeys(EngineContext context, ParallelReads parallel) {
+        this.keyspace = context.keyspace();
+        this.allowsUnreadOverwrites = context.allowsUnreadOverwrites(keyspace);
         this.store = keyspace.diskStore();
         this.parallel = parallel;
     }
 
-    /** Adds a key whose reads are charged to {@code owner}, and returns it for {@link #isInMemory}. */
-    public WantedKey add(int db, byte[] name, boolean needsValue, DiskWait owner) {
-        WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
+    /**
+     * Adds a key whose reads are charged to {@code owner}, and returns it for {@link #isInMemory}.
+     *
+     * @param isOverwritten whether the command only {@linkplain CommandBatch#overwrite overwrites} the key
+     */
+    public WantedKey add(int db, byte[] name, boolean needsValue, boolean isOverwritten, DiskWait owner) {
+        int namespace = keyspace.state().namespace(db, name);
+        WantedKey key = new WantedKey(namespace, name, needsValue, isOverwritten && allowsUnreadOverwrites);
         if (store.isCold(key)) {
             cold.add(key);
             owners.add(owner);

@@ -3,6 +3,7 @@ package io.cairn.engine.keyspace.batch;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.event.Announcements;
 import io.cairn.engine.keyspace.event.ChangeListener;
+import io.cairn.engine.keyspace.event.Event;
 import io.cairn.engine.keyspace.event.IndexHooks;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.lock.KeyspaceLock;
@@ -372,6 +373,15 @@ public final class EngineContext {
         } finally {
             keyspaceLock.unlockExclusively();
         }
+    }
+
+    /**
+     * Returns whether an overwrite may take the old state of its key from the head table. Replicas keep up only with hints,
+     * {@code maxdisk} counts the old value, and some events tell what the key has held.
+     */
+    public boolean allowsUnreadOverwrites(Keyspace of) {
+        int aboutOldValue = Event.NEW.bit() | Event.OVERWRITTEN.bit() | Event.TYPE_CHANGED.bit();
+        return of.recordsHints() && of.liveSize() == null && (settings().wantedEvents() & aboutOldValue) == 0;
     }
 
     /**

@@ -41,7 +41,8 @@ final class MetaOverlay {
         byte @Nullable [] original;
         private final boolean isTrimmed;
         byte @Nullable [] row;
-        boolean isAssumed; // whether the original comes from a hint or an old row
+        boolean isAssumed; // whether the original comes from a hint, an old row or the head table
+        boolean isFromHeadTable; // whether it is a placeholder that a rollback can make the key's row again
         boolean hasHint; // whether the commit records a hint for its SET
         byte @Nullable [] suppliedValue; // takes the place of the stored value row
         private byte @Nullable [] completeOriginal;
@@ -79,6 +80,19 @@ final class MetaOverlay {
 
         boolean changed() {
             return row != original;
+        }
+
+        /** Whether the key's row is the placeholder from the head table, which no command may see. */
+        boolean showsPlaceholder() {
+            return isFromHeadTable && !changed();
+        }
+
+        /** Replaces that placeholder with the result of {@link RowStore#head}. */
+        void settle(byte @Nullable [] stored) {
+            isFromHeadTable = false;
+            isAssumed = false;
+            original = stored;
+            set(stored);
         }
 
         void become(byte @Nullable [] next) {
@@ -471,7 +485,9 @@ final class MetaOverlay {
                 entry.notifyChanges(watches);
                 modified.add(entry.key);
             }
-            if (entry.addedKeys() != 0 || Entry.expireAtMillis(entry.row) != Entry.expireAtMillis(entry.original)) {
+            if ((entry.isAssumed && entry.changed())
+                    || entry.addedKeys() != 0
+                    || Entry.expireAtMillis(entry.row) != Entry.expireAtMillis(entry.original)) {
                 for (Watches.KeyListener listener : watches.keyListeners) {
                     listener.changed(entry.namespace, entry.key, entry.row);
                 }

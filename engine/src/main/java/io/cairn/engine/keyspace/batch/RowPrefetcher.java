@@ -87,7 +87,7 @@ public final class RowPrefetcher {
 
     /** Returns an empty set of keys to load. The store must {@linkplain #hasDisk have a disk}. */
     public DeclaredKeys declaredKeys() {
-        return new DeclaredKeys(context.keyspace(), parallel);
+        return new DeclaredKeys(context, parallel);
     }
 
     /** Whether the disk is as slow as a network volume. */

@@ -3,6 +3,7 @@ package io.cairn.engine.rows.cold;
 import io.cairn.engine.rows.Family;
 import java.io.IOException;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * The blocks that the point reader keeps, in three rings, so that the less valuable ones cannot displace the others.
@@ -36,6 +37,7 @@ final class BlockCache implements AutoCloseable {
     private final BlockRing partitions;
     private final BlockRing shortRows;
     private final BlockRing recent;
+    private final LongAdder shortRowHits = new LongAdder();
 
     // Races on these two are harmless.
     private final long[] remembered = new long[1 << REMEMBERED_BITS]; // the addresses of blocks that were not admitted
@@ -65,6 +67,7 @@ final class BlockCache implements AutoCloseable {
     /** Points a block at a data block, or returns false. Only those of META can have short rows. */
     boolean findRows(Family family, long address, Block found) {
         if (family == Family.META && shortRows.find(address, found)) {
+            shortRowHits.increment();
             return true;
         }
         boolean isRecent = recent.find(address, found);
@@ -92,12 +95,31 @@ final class BlockCache implements AutoCloseable {
         }
     }
 
-    /** Divides memory among the rings, given the size of the filters and indexes of all live files. */
-    void limit(long bytes, long partitionBytes) {
+    /**
+     * Divides memory among the rings, given the size of the filters and indexes of all live files.
+     *
+     * @param maxShortRowBytes what the head table leaves to the blocks of short rows
+     */
+    void limit(long bytes, long partitionBytes, long maxShortRowBytes) {
         long kept = bytes - recentBytes(bytes);
         recent.limit(recentBytes(bytes));
         partitions.limit(Math.min(kept, (long) (PARTITION_ROOM * partitionBytes) + 2 * MIN_RECENT_BYTES));
-        shortRows.limit(kept - partitions.bytes());
+        shortRows.limit(Math.min(maxShortRowBytes, kept - partitions.bytes()));
+    }
+
+    /** Frees blocks of short rows at once, if they take more than this. */
+    void shrinkShortRows(long bytes) {
+        if (shortRows.bytes() > bytes) {
+            shortRows.limit(bytes);
+        }
+    }
+
+    long shortRowBytes() {
+        return shortRows.bytes();
+    }
+
+    long shortRowHits() {
+        return shortRowHits.sum();
     }
 
     /** The memory that it uses. */

@@ -1,7 +1,9 @@
 package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.HeadFacts;
 import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.Overwrites;
 import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,6 +48,7 @@ public final class ColdKeys {
     private final PointReaderKeeper points;
     private final DeclinedKeys declined = new DeclinedKeys();
     private final AnswerCheck check;
+    private final UnreadOverwrites overwrites;
 
     /** Without a row cache, nothing can be loaded in advance. */
     private final KeyLookup.@Nullable Store store;
@@ -55,6 +59,7 @@ public final class ColdKeys {
             WriteBuffer buffer,
             @Nullable RowCache metas,
             Absence absence,
+            PoolUsers neighbours,
             Path directory,
             RocksOptions configured) {
         this.database = database;
@@ -66,6 +71,11 @@ public final class ColdKeys {
         this.points = new PointReaderKeeper(database, directory, configured, metas != null);
         this.check = new AnswerCheck(database, buffer);
         this.store = metas == null ? null : new KeyLookup.Store(buffer, metas, reader, valueFirst, declined, check);
+        UnreadOverwrites.Coldness coldness = (hash, namespace, key) ->
+                (metas == null || metas.peek(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) == null)
+                        && !buffer.mayContainKey(hash)
+                        && !absence.isProved(hash, namespace, key);
+        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, reader, points, neighbours);
     }
 
     // ---- single keys
@@ -122,7 +132,12 @@ public final class ColdKeys {
         return (cached == null
                         ? !absence.isProved(hash, key.namespace(), key.name())
                         : KeyLookup.lacksValue(key, cached))
-                && !buffer.mayContainKey(hash);
+                && !buffer.mayContainKey(hash)
+                && !needsNoHead(key, hash);
+    }
+
+    private boolean needsNoHead(WantedKey key, int hash) {
+        return key.isOverwritten() && overwrites.find(hash, key.namespace(), key.name()) != HeadFacts.NONE;
     }
 
     public boolean isInMemory(WantedKey key) {
@@ -132,7 +147,7 @@ public final class ColdKeys {
         int hash = RowHash.of(key.namespace(), key.name());
         byte[] cached = cachedHead(store, key, hash);
         return cached == null
-                ? absence.isProved(hash, key.namespace(), key.name())
+                ? absence.isProved(hash, key.namespace(), key.name()) || needsNoHead(key, hash)
                 : !SplitRow.isInRows(cached) && !(key.needsValue() && SplitRow.isHead(cached));
     }
 
@@ -239,12 +254,23 @@ public final class ColdKeys {
         return reader.takeValueRead(hash);
     }
 
-    public boolean scanValues(Runnable flush) {
+    /** @param flush flushes all writes whose batches have begun, or returns false */
+    public boolean scanValues(BooleanSupplier flush) {
         return valueFirst.scan(flush);
     }
 
     public void assumesHead() {
         valueFirst.forget();
+        overwrites.replayedUnread();
+    }
+
+    public Overwrites overwrites() {
+        return overwrites;
+    }
+
+    /** The memory that the head table holds. */
+    public long headTableBytes() {
+        return overwrites.bytes();
     }
 
     /** Must be called after RocksDB has received a memtable, and before its rows leave the write buffer. */
@@ -254,6 +280,7 @@ public final class ColdKeys {
             running.flushed();
         }
         valueFirst.flushed(memtable);
+        overwrites.flushed(memtable);
     }
 
     /**
@@ -273,6 +300,7 @@ public final class ColdKeys {
     /** Adds statistics under their INFO names, after those of the database. */
     public void stats(Map<String, Long> stats) {
         valueFirst.stats(stats);
+        overwrites.stats(stats);
         points.stats(stats);
         check.stats(stats);
     }
@@ -280,10 +308,12 @@ public final class ColdKeys {
     /** Adds only the statistics about memory. */
     public void memoryStats(Map<String, Long> stats) {
         points.memoryStats(stats);
+        stats.put("head_table_bytes", overwrites.bytes());
     }
 
     /** Ends all loads, and waits for the reads in flight. The database must still be open. */
     public void close() {
+        overwrites.close();
         points.close();
     }
 }

@@ -107,6 +107,8 @@ final class KeyLookup {
         store.reader.noteRead(hash, row);
         if (key.needsValue()) {
             store.valueFirst.lookedUpHead(key.name(), row != null && SplitRow.isHead(row));
+        } else {
+            store.reader.noteHeadRead(hash, row);
         }
         if (row != null && lacksValue(key, row)) {
             head = row;
@@ -114,12 +116,14 @@ final class KeyLookup {
             return;
         }
         family = null;
+        store.reader.countLookup();
         int latest = store.metas.stamp(hash); // writes of other keys may have advanced it
         store.metas.fill(hash, key.namespace(), key.name(), row, isUnchanged() ? latest : stamp);
     }
 
     private void foundValue(byte[] value) {
         family = null;
+        store.reader.countLookup();
         if (head == null) {
             store.valueFirst.foundValue(key.name());
         }

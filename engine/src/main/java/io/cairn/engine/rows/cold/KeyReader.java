@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.HeadFacts;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
@@ -9,6 +10,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.buffer.WriteBuffer;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.rocks.RocksDatabase;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,6 +30,11 @@ final class KeyReader {
     /** The high half of the hash of each key whose value was read, at the index of the low half. Races are harmless. */
     private final char[] valueReads = new char[1 << Character.SIZE];
 
+    /** The same for the strings whose heads were read for commands that need no value. */
+    private final char[] headReads = new char[1 << Character.SIZE];
+
+    private final LongAdder lookups = new LongAdder();
+
     KeyReader(RocksDatabase database, WriteBuffer buffer, @Nullable RowCache metas, ValueFirstReads valueFirst) {
         this.database = database;
         this.buffer = buffer;
@@ -43,6 +50,9 @@ final class KeyReader {
                 : findStored(hash, namespace, key, mode);
         if (metas != null) {
             metas.fill(hash, namespace, key, row, stamp);
+        }
+        if (!buffer.mayContainKey(hash)) {
+            noteHeadRead(hash, row);
         }
         return row;
     }
@@ -141,6 +151,35 @@ final class KeyReader {
         if (row != null && !SplitRow.isHead(row)) {
             valueReads[(char) hash] = (char) (hash >>> Character.SIZE);
         }
+    }
+
+    /** Records that a row of META was read from the files for a command that needs no value. */
+    void noteHeadRead(int hash, byte @Nullable [] row) {
+        if (row != null && HeadFacts.of(row) != HeadFacts.NONE) {
+            headReads[(char) hash] = mark(hash);
+        }
+    }
+
+    /** Returns whether {@link #noteHeadRead} has recently recorded a string with this hash, and forgets it. It can err. */
+    boolean takeHeadRead(int hash) {
+        boolean wasRead = headReads[(char) hash] == mark(hash);
+        if (wasRead) {
+            headReads[(char) hash] = 0;
+        }
+        return wasRead;
+    }
+
+    private static char mark(int hash) {
+        return (char) (hash >>> Character.SIZE | 1);
+    }
+
+    /** Counts a key that a {@link KeyLookup} loads for a command. */
+    void countLookup() {
+        lookups.increment();
+    }
+
+    long lookups() {
+        return lookups.sum();
     }
 
     boolean wasValueRead(int hash) {

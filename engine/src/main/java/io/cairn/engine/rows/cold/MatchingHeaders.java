@@ -2,18 +2,17 @@ package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.Memtable;
-import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.platform.time.Stopwatch;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>A scan compares the two rows in key order. It adds the keys that it has passed, except those whose rows differ.
  *   <li>Each flush excludes the keys for which it has only a head, before they leave the write buffer.
  *   <li>Keys are excluded for good, and by their hash, so a collision costs another key a lookup.
+ *   <li>A write that may leave a value row without a head first excludes the whole group of its key.
  * </ul>
  *
  * <p>The scan needs no snapshot: a flush that it sees in part has written both rows of a key, or excludes that key.
@@ -35,12 +35,10 @@ final class MatchingHeaders {
     /** Beyond this many short keys between two long ones, a seek is cheaper than further steps. */
     private static final int MAX_STEPS = 16;
 
-    /** A shutdown waits for a step of the scan, in which each key may need a seek on a slow disk. */
-    private static final long MAX_SCAN_NANOS = 1_000_000_000;
-
     private final AtomicLongArray excluded;
     private final int bits;
     private final AtomicInteger excludedBits = new AtomicInteger();
+    private final AtomicLong excludedGroups = new AtomicLong();
 
     /** The first full key that the scan has not passed, or null once it has ended. */
     private volatile byte @Nullable [] unscanned = new byte[0];
@@ -58,8 +56,15 @@ final class MatchingHeaders {
                 && (excluded.get(bit / Long.SIZE) & 1L << bit) == 0;
     }
 
-    boolean isScanned() {
-        return unscanned == null;
+    /** Whether a group of keys, whose number is below 64, is excluded. {@link #contains} does not test that. */
+    boolean excludesGroup(int group) {
+        return (excludedGroups.get() & 1L << group) != 0;
+    }
+
+    void excludeGroup(int group) {
+        if (!excludesGroup(group)) {
+            excludedGroups.accumulateAndGet(1L << group, (groups, more) -> groups | more);
+        }
     }
 
     boolean excludesMost() {
@@ -96,25 +101,24 @@ final class MatchingHeaders {
         }
     }
 
-    /** Continues the scan over about this many bytes of value rows at most, and returns how many it has read. */
-    long scan(RocksDatabase database, long maxBytes) {
-        byte[] from = unscanned;
-        if (from == null) {
-            return 0;
+    /** The first full key that the scan has not passed, or null once it has ended. */
+    byte @Nullable [] unscanned() {
+        return unscanned;
+    }
+
+    /**
+     * Continues the scan with two cursors that begin at the {@link #unscanned} key, over about this many bytes of value rows
+     * at most. Returns how many it has read.
+     */
+    long scan(RowCursor metas, RowCursor values, long maxBytes, BooleanSupplier isOver) {
+        metas.seekToFirst();
+        long bytes = 0;
+        for (values.seekToFirst(); values.valid() && bytes < maxBytes && !isOver.getAsBoolean(); values.next()) {
+            excludeUnlessAlike(values.key(), metas, values);
+            bytes += (long) values.key().length + values.valueBytes();
         }
-        try (RowCursor metas = database.cursor(Family.META, from, null, ReadMode.DISK_ONCE);
-                RowCursor values = database.cursor(Family.VALUES, from, null, ReadMode.DISK_ONCE)) {
-            metas.seekToFirst();
-            values.seekToFirst();
-            long endNanos = Stopwatch.nanos() + MAX_SCAN_NANOS;
-            long bytes = 0;
-            for (; values.valid() && bytes < maxBytes && Stopwatch.nanos() - endNanos < 0; values.next()) {
-                excludeUnlessAlike(values.key(), metas, values);
-                bytes += (long) values.key().length + values.valueBytes();
-            }
-            unscanned = values.valid() ? values.key() : null;
-            return bytes;
-        }
+        unscanned = values.valid() ? values.key() : null;
+        return bytes;
     }
 
     private void excludeUnlessAlike(byte[] key, RowCursor metas, RowCursor values) {

@@ -105,14 +105,22 @@ final class PointReader implements AutoCloseable {
      * Follows the compactions, and divides the memory for blocks with RocksDB.
      *
      * @param allPartitionBytes the size of the filters and indexes of all column families
+     * @param maxShortRowBytes what the head table leaves to the blocks of short rows
      */
-    void review(long allPartitionBytes) {
+    void review(long allPartitionBytes, long maxShortRowBytes) {
         long ownPartitionBytes = tables.review();
         files.close(table -> !tables.contains(table));
         BlockBudget.Shares shares =
                 budget.divide(ownPartitionBytes, allPartitionBytes, counts.answered(), database.lookups());
         long pinnedBytes = lent.limitCache(shares.rocksBytes());
-        cache.limit(Math.min(shares.readerBytes() - pinnedBytes, Switch.POINT_CACHE_BYTES.value()), ownPartitionBytes);
+        cache.limit(
+                Math.min(shares.readerBytes() - pinnedBytes, Switch.POINT_CACHE_BYTES.value()),
+                ownPartitionBytes,
+                maxShortRowBytes);
+    }
+
+    BlockCache blocks() {
+        return cache;
     }
 
     /** Adds the statistics about memory. */

@@ -47,6 +47,7 @@ final class PointReaderKeeper {
     // Guarded by this.
     private boolean isClosed;
     private int reviewsUntilRetry;
+    private long maxShortRowBytes = Long.MAX_VALUE;
 
     PointReaderKeeper(RocksDatabase database, Path directory, RocksOptions configured, boolean hasRowCache) {
         this.database = database;
@@ -89,7 +90,7 @@ final class PointReaderKeeper {
             reader = start();
         }
         if (reader != null) {
-            reader.review(partitionBytes);
+            reader.review(partitionBytes, maxShortRowBytes);
             state = PointReaderState.RUNNING;
         }
     }
@@ -138,6 +139,27 @@ final class PointReaderKeeper {
                 running = null;
             }
         }
+    }
+
+    /** Limits the reader's blocks of short rows, and frees any excess at once. */
+    synchronized void limitShortRows(long bytes) {
+        maxShortRowBytes = bytes;
+        PointReader reader = running;
+        if (reader != null) {
+            reader.blocks().shrinkShortRows(bytes);
+        }
+    }
+
+    /** The memory of those blocks. */
+    long shortRowBytes() {
+        PointReader reader = running;
+        return reader == null ? 0 : reader.blocks().shortRowBytes();
+    }
+
+    /** The reads that they have saved since the reader was started. */
+    long shortRowHits() {
+        PointReader reader = running;
+        return reader == null ? 0 : reader.blocks().shortRowHits();
     }
 
     void stats(Map<String, Long> stats) {

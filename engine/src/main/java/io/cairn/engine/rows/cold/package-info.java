@@ -15,8 +15,11 @@
  *      +-- a command whose key is still not cached ---&gt; KeyReader
  * </pre>
  *
- * <p>{@link io.cairn.engine.rows.cold.ColdKeys} is the only entry point. Everything but {@code KeyReader} only fills the
+ * <p>{@link io.cairn.engine.rows.cold.ColdKeys} is the entry point. Everything but {@code KeyReader} only fills the
  * row cache, and may give up at any point. {@code KeyReader} always answers, and reports corruption and I/O errors.
+ *
+ * <p>An overwrite can skip this path ({@code UnreadOverwrites}). Its {@code HeadTable}, the {@code MatchingHeaders} and the
+ * store's key filter share the life cycle of a {@link io.cairn.engine.rows.cold.KeySummary}.
  */
 @NullMarked
 package io.cairn.engine.rows.cold;

@@ -204,22 +204,32 @@ final class KeyFilter {
      * @param scan adds the keys that RocksDB has, and returns whether it has reached their end
      */
     boolean build(long bytes, Predicate<BloomBits> scan) {
-        BloomBits built = new BloomBits(bytes, 0);
-        synchronized (this) {
-            next = built;
-        }
+        BloomBits built = beginBuild(bytes);
         boolean isComplete = false;
         try {
             isComplete = scan.test(built);
             return isComplete;
         } finally {
-            synchronized (this) {
-                next = null;
-                if (isComplete) {
-                    deleteFiles(); // their logs would lack the false positives of the new filter
-                    current = built;
-                }
-            }
+            endBuild(isComplete);
+        }
+    }
+
+    /** Begins a {@link #build}, and returns the filter to which the caller must add the keys that RocksDB has. */
+    BloomBits beginBuild(long bytes) {
+        BloomBits built = new BloomBits(bytes, 0);
+        synchronized (this) {
+            next = built;
+        }
+        return built;
+    }
+
+    /** Ends that build, and uses its filter if it has received all keys. */
+    synchronized void endBuild(boolean isComplete) {
+        BloomBits built = next;
+        next = null;
+        if (isComplete) {
+            deleteFiles(); // their logs would lack the false positives of the new filter
+            current = built;
         }
     }
 

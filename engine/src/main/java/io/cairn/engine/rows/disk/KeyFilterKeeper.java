@@ -3,9 +3,10 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
+import io.cairn.engine.rows.cold.KeySummary;
+import io.cairn.engine.rows.cold.SummaryMemory;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.SstIngester;
@@ -15,9 +16,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,21 +30,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class KeyFilterKeeper {
+final class KeyFilterKeeper extends KeySummary {
     private static final Logger LOG = LoggerFactory.getLogger(KeyFilterKeeper.class);
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** The delay after a failure or a lack of memory. It doubles if these recur within the longest delay. */
-    private static final long MIN_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    private static final long MAX_RETRY_NANOS = TimeUnit.MINUTES.toNanos(10);
-
-    /** A scan reopens its cursor after this many batches, because a cursor keeps compacted files on disk. */
-    private static final int BATCHES_PER_CURSOR = 32;
-
-    /** The divisors of the pool size that give a negligible size, and the room that a new filter must leave. */
-    private static final int NEGLIGIBLE_SHARE = 32;
-
+    /** The divisor of the pool size that gives the room that a new filter must leave. */
     private static final int MARGIN_SHARE = 16;
 
     /** On average, the properties of at most about this many files are read per period. */
@@ -53,43 +44,34 @@ final class KeyFilterKeeper {
     private static final int DISK_SHARE = 4;
 
     private final KeyFilter filter;
-    private final RocksDatabase database;
     private final SstIngester files;
     private final Path directory;
-    private final KeyFilterSizes sizes;
     private final MemoryPool pool;
-    private final LongSupplier rowCacheBytes;
-    private final MemoryPool.Lease counted;
+    private final SummaryMemory memory;
     private final MemoryPool.Lease yielding;
     private final Thread thread = Threads.daemon("key-filter", this::run);
-    private final AtomicLong scans = new AtomicLong();
-    private volatile long reservedBytes; // what the filter will hold once an allocation in progress has ended
+    private volatile KeyFilterSizes sizes;
     private volatile boolean isBuilding;
-    private volatile boolean isClosed;
 
     // Guarded by this.
     private long uncountedKeys; // by how much the estimate was too low at the last scan
     private FamilyFiles metaFiles = FamilyFiles.UNKNOWN;
     private long listedNanos = Stopwatch.nanos();
-    private long garbageBytes;
-    private long retryNanos = MIN_RETRY_NANOS;
-    private long notBeforeNanos = Stopwatch.nanos();
 
-    /** @param rowCacheBytes returns the memory that the row cache holds, and would yield to the filter */
+    /** @param yieldingBytes returns the memory that the row cache and the head table hold, and would yield to the filter */
     KeyFilterKeeper(
-            KeyFilter filter, RocksDatabase database, SstIngester files, Path directory, LongSupplier rowCacheBytes) {
+            KeyFilter filter, RocksDatabase database, SstIngester files, Path directory, LongSupplier yieldingBytes) {
+        super("the key filter", database);
         this.filter = filter;
-        this.database = database;
         this.files = files;
         this.directory = directory;
-        this.rowCacheBytes = rowCacheBytes;
         this.sizes = KeyFilterSizes.of(database.tuning().options());
         this.pool = database.tuning().options().pool();
         if (!filter.isReady() && sizes.fits(0) && !database.hasRows(Family.META)) {
             buildEmpty();
         }
         this.isBuilding = sizes.fits(0);
-        this.counted = pool.count(() -> Math.max(reservedBytes, filter.bytes()));
+        this.memory = new SummaryMemory(pool, filter::bytes, yieldingBytes);
         this.yielding = pool.yielding(() -> LockSupport.unpark(thread));
     }
 
@@ -112,40 +94,51 @@ final class KeyFilterKeeper {
     }
 
     private void run() {
-        while (!isClosed) {
+        while (!isClosed()) {
             maintain();
-            if (!isClosed) { // a pause of the scan may have consumed the wake-up
+            if (!isClosed()) { // a pause of the scan may have consumed the wake-up
                 LockSupport.parkNanos(this, PERIOD_NANOS);
             }
         }
     }
 
-    /** Does the work that is due. */
-    synchronized void maintain() {
+    /** Does the work that is due, including a whole scan. */
+    void maintain() {
         try {
-            if (isCrowdedOut()) {
-                LOG.info("releasing the key filter until the memory pool has room bytes={}", filter.bytes());
-                release();
-                delayRetry();
+            while (round()) {
+                memory.settle(); // the filter that is being built has been allocated
             }
-            discardIfUseless();
-            if (Stopwatch.nanos() - notBeforeNanos >= 0) {
-                loadOrBuildIfDue();
-                saveIfDue();
-            }
-        } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            delayRetry();
-            LOG.warn("cannot build or save the key filter; will retry reason=\"{}\"", e.toString());
         } finally {
             isBuilding = false;
-            reservedBytes = 0;
-            collectGarbage();
+            memory.settle();
         }
     }
 
-    private void delayRetry() {
-        notBeforeNanos = Stopwatch.nanos() + retryNanos;
-        retryNanos = Math.min(MAX_RETRY_NANOS, 2 * retryNanos);
+    /** Sets whether the filter does without room for further keys. A much larger one is then rebuilt. */
+    void keepSmall(boolean isSmall) {
+        sizes = KeyFilterSizes.of(database.tuning().options()).small(isSmall);
+    }
+
+    @Override
+    protected void review() {
+        if (isScanning()) {
+            return; // the scan is abandoned first if it lacks memory
+        }
+        if (isCrowdedOut()) {
+            LOG.info("releasing the key filter until the memory pool has room bytes={}", filter.bytes());
+            release();
+            delayRetry();
+        }
+        discardIfUseless();
+    }
+
+    @Override
+    protected @Nullable Scan beginIfDue() throws IOException {
+        Scan scan = loadOrBuildIfDue();
+        if (scan == null) {
+            saveIfDue();
+        }
+        return scan;
     }
 
     private void discardIfUseless() {
@@ -162,15 +155,15 @@ final class KeyFilterKeeper {
         }
     }
 
-    private void loadOrBuildIfDue() {
+    private @Nullable Scan loadOrBuildIfDue() {
         if (!filter.isReady() && filter.savedBytes() > 0) {
             if (reserve(filter.savedBytes())) {
                 filter.load(sizes.maxBytes());
             }
-            return;
+            return null;
         }
         if (!isIntact() || (filter.isReady() && !sizes.isRebuildDue(filter.bytes(), filter.entries(), 0))) {
-            return; // the number of keys makes no difference
+            return null; // the number of keys makes no difference
         }
         long estimate = estimatedKeys() + uncountedKeys;
         long keys = filter.isReady() ? Math.min(estimate, filter.entries()) : estimate;
@@ -183,9 +176,10 @@ final class KeyFilterKeeper {
                 release();
             }
             if (reserve(bytes)) {
-                build(bytes);
+                return new Build(bytes);
             }
         }
+        return null;
     }
 
     /** Adds up all files. RocksDB's own estimate extrapolates from a few, and can be wrong by a large factor. */
@@ -198,53 +192,49 @@ final class KeyFilterKeeper {
         return Math.max(0, metaFiles.sum(file -> file.rows() - file.deletions()));
     }
 
-    private void build(long bytes) {
-        long unusedBytes = bytes;
-        long formerBytes = filter.bytes();
-        try {
-            if (filter.build(bytes, this::scan)) {
-                unusedBytes = formerBytes;
-                LOG.debug("built the key filter keys={} bytes={}", filter.entries(), bytes);
-            } else {
-                delayRetry();
-            }
-        } finally {
-            garbageBytes += unusedBytes;
-        }
-    }
+    /** The scan that adds all keys in RocksDB to a new filter. */
+    private final class Build implements Scan {
+        private final long formerBytes = filter.bytes();
+        private final long estimate = estimatedKeys();
+        private final long[] hashes = new long[BloomBits.BATCH_HASHES];
+        private final BloomBits into;
+        private long keys;
 
-    /** Adds all keys in RocksDB to a filter, and returns false if it has given up. */
-    private boolean scan(BloomBits into) {
-        scans.incrementAndGet();
-        WarmupPace pace = new WarmupPace(database, family -> false, () -> false);
-        long rowBytes = pace.rowBytes(Family.META, false);
-        long[] hashes = new long[BloomBits.BATCH_HASHES];
-        long estimate = estimatedKeys();
-        long keys = 0;
-        for (byte[] from = {}; from != null; ) {
-            try (RowCursor rows = database.cursor(Family.META, from, null, ReadMode.DISK_ONCE)) {
-                rows.seekToFirst();
-                for (int batch = 0; batch < BATCHES_PER_CURSOR && rows.valid(); batch++) {
-                    if (isClosed || isCrowdedOut()) {
-                        return false;
-                    }
+        Build(long bytes) {
+            into = filter.beginBuild(bytes);
+        }
+
+        @Override
+        public boolean isObsolete() {
+            return isCrowdedOut();
+        }
+
+        @Override
+        public byte @Nullable [] read(Step step) {
+            try (RowCursor rows = step.cursor(Family.META)) {
+                for (rows.seekToFirst(); rows.valid() && !step.isOver() && !isCrowdedOut(); ) {
                     int count = 0;
                     for (; count < hashes.length && rows.valid(); rows.next()) {
                         hashes[count++] = RowHash.wideOfMetaKey(rows.key());
                     }
                     into.add(hashes, count);
                     keys += count;
-                    LockSupport.parkNanos(this, pace.diskPauseNanos(count, rowBytes));
+                    step.pauseAfter(count);
                 }
-                from = rows.valid() ? rows.key() : null;
+                return rows.valid() ? rows.key() : null;
             }
         }
-        uncountedKeys = Math.max(0, keys - Math.max(estimate, estimatedKeys()));
-        return isIntact();
-    }
 
-    private boolean isIntact() {
-        return database.corruption().files().isEmpty();
+        @Override
+        public void ended(boolean isComplete) throws IOException {
+            filter.endBuild(isComplete);
+            memory.discarded(isComplete ? formerBytes : into.bytes());
+            if (isComplete) {
+                LOG.debug("built the key filter keys={} bytes={}", filter.entries(), into.bytes());
+                uncountedKeys = Math.max(0, keys - Math.max(estimate, estimatedKeys()));
+                saveIfDue();
+            }
+        }
     }
 
     private void saveIfDue() throws IOException {
@@ -257,53 +247,39 @@ final class KeyFilterKeeper {
         if (isDue && bytes <= directory.toFile().getUsableSpace() / DISK_SHARE) {
             filter.save(files::storeFlushId);
         }
-        if (Stopwatch.nanos() - notBeforeNanos > MAX_RETRY_NANOS) {
-            retryNanos = MIN_RETRY_NANOS;
-        }
     }
 
     // ---- memory
 
-    /** The memory of the pool that is free or in the row cache. */
-    private long roomBytes() {
-        return pool.isLimited() ? pool.freeBytes() + rowCacheBytes.getAsLong() : Long.MAX_VALUE;
-    }
-
     private boolean isNegligible(long bytes) {
-        return bytes <= pool.bytes() / NEGLIGIBLE_SHARE;
+        return bytes <= memory.negligibleBytes();
     }
 
     /** The memory of a flush does not count, because it is returned before the filter could be released. */
     private boolean isCrowdedOut() {
-        return !isNegligible(filter.bytes()) && roomBytes() < 0 && filter.betweenFlushes(() -> roomBytes() < 0);
+        return !isNegligible(filter.bytes())
+                && memory.roomBytes() < 0
+                && filter.betweenFlushes(() -> memory.roomBytes() < 0);
     }
 
     private boolean hasRoom(long moreBytes) {
-        return isNegligible(filter.bytes() + moreBytes) || moreBytes + pool.bytes() / MARGIN_SHARE <= roomBytes();
+        return isNegligible(filter.bytes() + moreBytes)
+                || moreBytes + pool.bytes() / MARGIN_SHARE <= memory.roomBytes();
     }
 
-    /** Makes the row cache yield the memory for another filter, or returns false if it cannot. */
+    /** Makes the others yield the memory for another filter, or returns false if they cannot. */
     private boolean reserve(long bytes) {
         if (!hasRoom(bytes)) {
             return false;
         }
-        reservedBytes = filter.bytes() + bytes;
-        pool.makeRoom();
+        memory.reserve(bytes);
         return true;
     }
 
     private void release() {
-        garbageBytes += filter.bytes();
+        memory.discarded(filter.bytes());
         filter.release();
-        collectGarbage();
-    }
-
-    /** Only a garbage collection can free memory that lock-free readers may refer to. */
-    private void collectGarbage() {
-        if (!isNegligible(garbageBytes)) {
-            garbageBytes = 0;
-            System.gc();
-        }
+        memory.collect();
     }
 
     // ---- statistics and closing
@@ -316,12 +292,12 @@ final class KeyFilterKeeper {
     void stats(Map<String, Long> stats) {
         stats.put("key_filter_bytes", filter.bytes());
         stats.put("key_filter_keys", filter.entries());
-        stats.put("key_filter_scans", scans.get());
+        stats.put("key_filter_scans", scans());
     }
 
     /** Cancels a scan, waits for a save, and releases the filter. RocksDB must still be open. */
     void close() {
-        isClosed = true;
+        endRounds();
         LockSupport.unpark(thread);
         Threads.join(thread);
         yielding.close();
@@ -329,6 +305,6 @@ final class KeyFilterKeeper {
         synchronized (this) {
             release();
         }
-        counted.close();
+        memory.close();
     }
 }

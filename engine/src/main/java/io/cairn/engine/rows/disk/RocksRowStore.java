@@ -11,6 +11,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.LoadedKeys;
+import io.cairn.engine.rows.Overwrites;
 import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
@@ -30,6 +31,7 @@ import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.cold.ColdKeys;
+import io.cairn.engine.rows.cold.PoolUsers;
 import io.cairn.engine.rows.compaction.OptionTuner;
 import io.cairn.engine.rows.compaction.StoreCompactions;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
@@ -146,10 +148,29 @@ public final class RocksRowStore implements DiskStore {
         this.tables = new TableSizes(directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
-        this.keyFilter = new KeyFilterKeeper(keys, database, files, directory, caches::rowCacheBytes);
-        this.cold = new ColdKeys(database, buffer, caches.of(Family.META), stored::provesAbsent, directory, options);
+        this.cold = new ColdKeys(
+                database, buffer, caches.of(Family.META), stored::provesAbsent, new Neighbours(), directory, options);
+        this.keyFilter = new KeyFilterKeeper(
+                keys, database, files, directory, () -> caches.rowCacheBytes() + cold.headTableBytes());
         this.reader = new RowReader(database, buffer, stored, caches, cold, options);
         target.afterFlush(cold::flushed);
+    }
+
+    private final class Neighbours implements PoolUsers {
+        @Override
+        public long rowCacheBytes() {
+            return caches.rowCacheBytes();
+        }
+
+        @Override
+        public long rowCacheHits() {
+            return caches.rowCacheHits();
+        }
+
+        @Override
+        public void keepKeyFilterSmall(boolean isSmall) {
+            keyFilter.keepSmall(isSmall);
+        }
     }
 
     /**
@@ -285,8 +306,25 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
+    public boolean scanValues(BooleanSupplier awaitsBatches) {
+        return exceedsRowCache()
+                && cold.scanValues(() -> {
+                    if (!awaitsBatches.getAsBoolean()) {
+                        return false;
+                    }
+                    flush();
+                    return true;
+                });
+    }
+
+    /** Like {@link #scanValues(BooleanSupplier)}, for tests that write without batches of commands. */
     public boolean scanValues() {
-        return exceedsRowCache() && cold.scanValues(this::flush);
+        return scanValues(() -> true);
+    }
+
+    @Override
+    public Overwrites overwrites() {
+        return cold.overwrites();
     }
 
     @Override

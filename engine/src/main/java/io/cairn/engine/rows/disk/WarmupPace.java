@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.cold.KeySummary;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
@@ -17,9 +18,6 @@ import java.util.function.Predicate;
 final class WarmupPace {
     /** The number of threads that may scan at once. */
     static final int THREADS = 4;
-
-    /** A quarter of the throughput of a small cloud volume. */
-    private static final long YIELDING_BYTES_PER_SECOND = 32 << 20;
 
     private static final long FULL_SPEED_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long NANOS_PER_ROW = 4000;
@@ -56,13 +54,8 @@ final class WarmupPace {
                 rows, rowBytes, Stopwatch.nanos() - startNanos, database.reads().isSlowAndBusy());
     }
 
-    /** The pause of a single scan that saves more CPU time than it takes, and therefore yields only the disk. */
-    long diskPauseNanos(int rows, long rowBytes) {
-        return pauseNanos(rows, rowBytes, 0, database.reads().isSlowAndBusy()) / THREADS;
-    }
-
     static long pauseNanos(int rows, long rowBytes, long elapsedNanos, boolean yieldsDisk) {
-        double forDisk = yieldsDisk ? 1e9 * THREADS * rows * rowBytes / YIELDING_BYTES_PER_SECOND : 0;
+        double forDisk = yieldsDisk ? 1e9 * THREADS * rows * rowBytes / KeySummary.YIELDING_BYTES_PER_SECOND : 0;
         long forCpu = elapsedNanos > FULL_SPEED_NANOS ? rows * NANOS_PER_ROW : 0;
         return Math.min(MAX_PAUSE_NANOS, Math.max(forCpu, (long) forDisk));
     }

@@ -105,16 +105,25 @@ public final class Strings {
         set(batch, db, key, value, encodingOf(value), expireAtMillis);
     }
 
+    /** Like {@link #set(CommandBatch, int, byte[], byte[], long)}, under the rules of {@link CommandBatch#overwrite}. */
+    public static void overwrite(CommandBatch batch, int db, byte[] key, byte[] value, long expireAtMillis) {
+        batch.overwrite(db, key, newRow(batch, value, encodingOf(value), expireAtMillis));
+    }
+
     /** Sets a key to a value with an encoding chosen by the command. */
     public static void set(
             CommandBatch batch, int db, byte[] key, byte[] value, Encoding encoding, long expireAtMillis) {
+        batch.set(db, key, newRow(batch, value, encoding, expireAtMillis));
+    }
+
+    /** Writes the chunks of a value, if it needs any, and returns its meta row. */
+    private static byte[] newRow(CommandBatch batch, byte[] value, Encoding encoding, long expireAtMillis) {
         if (value.length <= INLINE_MAX_BYTES) {
-            batch.set(db, key, MetaRow.of(ValueType.STRING, encoding, false, expireAtMillis, value));
-            return;
+            return MetaRow.of(ValueType.STRING, encoding, false, expireAtMillis, value);
         }
         long version = batch.rows().newVersion();
         putChunks(version, value, (chunkKey, chunk) -> batch.rows().putNew(Family.ROWS, chunkKey, chunk));
-        batch.set(db, key, chunkedRow(version, value.length, expireAtMillis));
+        return chunkedRow(version, value.length, expireAtMillis);
     }
 
     /**

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param keyUse how a given call accesses its key, if {@code keys} only lists the possibilities
  * @param mayWrite whether a given call writes, if {@link Flag#MAY_REPLICATE} does not apply to every call
  * @param headsOnly whether a given call needs the types, lengths or TTLs of its keys at most, and not their values
+ * @param overwrites whether a given call replaces its key whatever that holds, and is logged as a plain SET
  * @param elements the elements that the command looks up in its only key, if any
  * @param channels the arguments that are channel names and need an ACL permission
  * @param logged the forms in which the command is logged and replicated; empty if it never changes a key
@@ -39,6 +40,7 @@ public record Command(
         @Nullable KeyUse keyUse,
         @Nullable MayWrite mayWrite,
         Predicate<byte[][]> headsOnly,
+        Predicate<byte[][]> overwrites,
         @Nullable ElementSpec elements,
         Channels channels,
         String group,
@@ -100,6 +102,7 @@ public record Command(
         private @Nullable KeyUse keyUse;
         private @Nullable MayWrite mayWrite;
         private Predicate<byte[][]> headsOnly = args -> false;
+        private Predicate<byte[][]> overwrites = args -> false;
         private @Nullable ElementSpec elements;
         private Channels channels = Channels.NONE;
         private final List<String> extraCategories = new ArrayList<>();
@@ -152,6 +155,12 @@ public record Command(
         /** Declares the same for some calls. */
         public Builder headsOnly(Predicate<byte[][]> calls) {
             headsOnly = calls;
+            return this;
+        }
+
+        /** Declares the calls that can use the head table. This only saves loading their keys. */
+        public Builder overwrites(Predicate<byte[][]> calls) {
+            overwrites = calls;
             return this;
         }
 
@@ -227,6 +236,7 @@ public record Command(
                     keyUse,
                     mayWrite,
                     headsOnly,
+                    overwrites,
                     elements,
                     channels,
                     group,

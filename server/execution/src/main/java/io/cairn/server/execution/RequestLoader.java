@@ -117,7 +117,9 @@ final class RequestLoader {
                         && (!needsValues || command.is(Flag.READONLY)));
         List<WantedKey> own = new ArrayList<>(1);
         if (areKnown && DryRuns.accessesOnlyKeys(entry) && Switch.DECLARED_KEYS.isOn()) {
-            command.eachKey(selected, args, (name, ofDb) -> own.add(into.add(ofDb, name, needsValues, owner)));
+            boolean overwrites = command.overwrites().test(args);
+            command.eachKey(
+                    selected, args, (name, ofDb) -> own.add(into.add(ofDb, name, needsValues, overwrites, owner)));
         }
         return own;
     }

@@ -49,7 +49,9 @@ public final class MemoryBudgetInfo {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();
-        long other = otherBytes.getAsLong() + metrics.getOrDefault("key_filter_bytes", 0L);
+        long other = otherBytes.getAsLong()
+                + metrics.getOrDefault("key_filter_bytes", 0L)
+                + metrics.getOrDefault("head_table_bytes", 0L);
         long blockCapacity = metrics.getOrDefault("block_cache_capacity_bytes", 0L);
         long rowCapacity = metrics.getOrDefault("row_cache_capacity_bytes", 0L);
         // The targets add up to the budget, so that of the row cache omits what it borrows from the block cache.

@@ -92,6 +92,8 @@ final class ReportIT {
         assertEquals(1000, largest.get("elements").getAsInt());
         assertEquals(100_000, largest.get("bytes").getAsDouble(), 30_000);
         assertEquals(21, report.getAsJsonObject("estimate").get("databases").getAsInt());
+        assertEquals(
+                935, report.getAsJsonObject("estimate").get("head_table_bytes").getAsInt());
         String text = report(a, b).exited(0).out();
         assertTrue(text.contains("\nuser:*:name  100 ") && text.contains("at least 512mb"), text);
     }

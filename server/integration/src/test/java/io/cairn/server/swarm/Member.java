@@ -132,6 +132,7 @@ final class Member {
     /** Kills the node. Sometimes it also loses its journal, as in a reboot, so that recovery has more to replay. */
     void crash() throws IOException {
         assertEquals("0", infoOr("wal_replay_fallbacks", "0"), "the fallbacks of " + node);
+        history.accept("overwrites of " + node + " without a read: " + infoOr("rows_head_table_hits", "0"));
         checkPointReader();
         node.kill();
         if (random.nextInt(3) > 0) {

@@ -4,6 +4,7 @@ import io.cairn.platform.Switch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 
 /**
  * The thresholds and switches of one start of a node. None of them may change a reply or the data.
@@ -11,11 +12,16 @@ import java.util.Random;
  * @param options those of the JVM
  */
 record NodeDraw(List<String> options, List<String> directives) {
+    /** With the default of either, a node of the swarm would hardly ever have that table. */
+    private static final Set<Switch> NEEDED_FOR_HEAD_TABLE = Set.of(Switch.HEAD_TABLE, Switch.HEAD_TABLE_BYTES);
+
     static NodeDraw of(Random random, boolean isInMemory, boolean needsMaxDisk) {
         List<String> options = new ArrayList<>();
         options.add("-Xmx" + (isInMemory ? "256m" : oneOf(random, "64m", "96m", "256m")));
         for (Switch each : Switch.values()) {
-            if (random.nextBoolean() || (each == Switch.POINT_VERIFY && random.nextBoolean())) {
+            if (random.nextBoolean()
+                    || (each == Switch.POINT_VERIFY && random.nextBoolean())
+                    || NEEDED_FOR_HEAD_TABLE.contains(each)) {
                 options.add("-D" + each.property() + "=" + oneOf(random, values(each)));
             }
         }
@@ -29,6 +35,7 @@ record NodeDraw(List<String> options, List<String> directives) {
         draw(random, directives, "repl-full-sync-format", "rdb", "files");
         draw(random, directives, "disk-threads", "0", "1", "4");
         draw(random, directives, "io-threads", "1", "2");
+        draw(random, directives, "notify-keyspace-events", "", "", "", "KEA", "KEA", "KEAn");
         draw(random, directives, "maxdisk", !isInMemory && (needsMaxDisk || random.nextInt(10) == 0) ? "1gb" : "0");
         if (random.nextBoolean()) { // A resync copies files only between nodes with the same limits.
             draw(random, directives, "rocksdb-compression", "auto", "lz4-early");
@@ -54,6 +61,10 @@ record NodeDraw(List<String> options, List<String> directives) {
             case REPLAY_COMMIT_UNITS -> new String[] {"1", "7", "300"};
             case REPLAY_COMMIT_KEYS -> new String[] {"3", "40", "100000"};
             case DECLARED_KEYS, WHOLE_FILTERS -> new String[] {"0", "1"};
+            case HEAD_TABLE -> new String[] {"0", "1", "2", "2", "2", "2"};
+            case HEAD_TABLE_BYTES -> new String[] {"0", "2048", "16384", "100000000", "100000000", "100000000"};
+            case HEAD_SEGMENT_BYTES -> new String[] {"128", "1024"};
+            case HEAD_STEP_KEYS -> new String[] {"3", "100"};
             case POINT_READS -> new String[] {"0", "2", "2", "2"};
             case POINT_STORE_BYTES -> new String[] {"0", "300000", "2000000"};
             case POINT_CACHE_BYTES -> new String[] {"1", "8000000"};

@@ -43,6 +43,16 @@ record SetOptions(
         return Set.of(compares ? KeySpec.Access.RW : KeySpec.Access.OW, KeySpec.Access.UPDATE);
     }
 
+    /** Whether a SET has no option except an expiry time. */
+    static boolean isUnconditional(byte[][] args) {
+        return args.length == 3
+                || (args.length == 5
+                        && (Call.is(args[3], "ex")
+                                || Call.is(args[3], "px")
+                                || Call.is(args[3], "exat")
+                                || Call.is(args[3], "pxat")));
+    }
+
     /** Options of GETEX. */
     static SetOptions ofGetex(Call call) {
         return parse(call, 2, false);

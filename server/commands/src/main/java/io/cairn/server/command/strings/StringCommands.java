@@ -38,6 +38,7 @@ public final class StringCommands {
                         .keys(KeySpec.one(1, RW, ACCESS, UPDATE, VARIABLE_FLAGS))
                         .keyUse(SetOptions::useOfKey)
                         .headsOnly(args -> SetOptions.useOfKey(args).contains(OW))
+                        .overwrites(SetOptions::isUnconditional)
                         .group("string")
                         .build(),
                 Command.of("setnx", 3, StringValueCommands::setnx)
@@ -51,6 +52,7 @@ public final class StringCommands {
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .headsOnly()
+                        .overwrites(args -> true)
                         .group("string")
                         .build(),
                 Command.of("psetex", 4, StringValueCommands::psetex)
@@ -58,6 +60,7 @@ public final class StringCommands {
                         .flags(WRITE, DENYOOM)
                         .keys(KeySpec.one(1, OW, UPDATE))
                         .headsOnly()
+                        .overwrites(args -> true)
                         .group("string")
                         .build(),
                 Command.of("get", 2, StringValueCommands::get)

@@ -32,7 +32,7 @@ final class StringValueCommands {
 
     static Reply set(Call call) {
         if (call.count() == 3) {
-            store(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
+            overwrite(call, call.arg(1), call.arg(2), MetaRow.NO_EXPIRY);
             call.notify(Event.STRING, "set", call.arg(1));
             call.changed();
             return Reply.OK;
@@ -40,6 +40,9 @@ final class StringValueCommands {
         SetOptions options = SetOptions.ofSet(call);
         long dueMillis = options.dueMillis(call, "set");
         byte[] key = call.arg(1);
+        if (SetOptions.isUnconditional(call.args())) {
+            return setExpiring(call, call.arg(2), dueMillis);
+        }
         Comparison comparison = options.comparison();
         byte[] before = options.get()
                 ? call.source(key)
@@ -83,6 +86,12 @@ final class StringValueCommands {
         Strings.set(call.batch(), call.db(), key, value, dueMillis);
     }
 
+    /** Like {@link #store}, for the commands that declare that they only overwrite their key. */
+    private static void overwrite(Call call, byte[] key, byte[] value, long dueMillis) {
+        call.notifyOverwriting(key, ValueType.STRING);
+        Strings.overwrite(call.batch(), call.db(), key, value, dueMillis);
+    }
+
     /** SET is logged without GET, because a replica does not need the old value. */
     private static byte[][] withoutGet(Call call) {
         List<byte[]> args = new ArrayList<>(List.of(call.args()).subList(0, 3));
@@ -105,19 +114,18 @@ final class StringValueCommands {
     }
 
     static Reply setex(Call call) {
-        return setExpiring(call, Expiry.Unit.EX, "setex");
+        return setExpiring(call, call.arg(3), Expiry.Unit.EX.dueMillis(call, 2, "setex"));
     }
 
     static Reply psetex(Call call) {
-        return setExpiring(call, Expiry.Unit.PX, "psetex");
+        return setExpiring(call, call.arg(3), Expiry.Unit.PX.dueMillis(call, 2, "psetex"));
     }
 
-    private static Reply setExpiring(Call call, Expiry.Unit unit, String command) {
-        long dueMillis = unit.dueMillis(call, 2, command);
-        store(call, call.arg(1), call.arg(3), dueMillis);
+    private static Reply setExpiring(Call call, byte[] value, long dueMillis) {
+        overwrite(call, call.arg(1), value, dueMillis);
         call.notify(Event.STRING, "set", call.arg(1));
         call.notify(Event.GENERIC, "expire", call.arg(1));
-        call.propagate(SET, call.arg(1), call.arg(3), PXAT, Numbers.bytes(dueMillis));
+        call.propagate(SET, call.arg(1), value, PXAT, Numbers.bytes(dueMillis));
         return Reply.OK;
     }
 

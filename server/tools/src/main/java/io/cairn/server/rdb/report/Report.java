@@ -34,6 +34,7 @@ public record Report(
      * @param diskBytes the data directory after {@code cairn load}, before the search indexes are built
      * @param diskToProvideBytes the file system, with room for compactions, search indexes and the WAL
      * @param memoryBudgetBytes the least {@code memory-budget}, without room for hot data
+     * @param headTableBytes the memory with which no overwrite of a string needs a disk read
      * @param databases the least value of that directive
      * @param searchIndexBytes the files of all search indexes
      * @param graphBytes the part of those that must fit into the page cache
@@ -43,6 +44,7 @@ public record Report(
             long diskToProvideBytes,
             long filterAndIndexBytes,
             long memoryBudgetBytes,
+            long headTableBytes,
             int databases,
             long searchIndexBytes,
             long graphBytes) {}

@@ -90,6 +90,10 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
                 List.of(
                         "memory-budget",
                         "at least " + (estimate.memoryBudgetBytes() >> 20) + "mb, plus twice the size of the hot keys"),
+                List.of(
+                        "Head table",
+                        size(estimate.headTableBytes())
+                                + "; add twice that to memory-budget, and SET needs no disk reads"),
                 List.of("databases", "at least " + estimate.databases()));
     }
 

@@ -244,6 +244,7 @@ public final class Survey implements DryLoad.Listener, RdbEvents {
                         diskToProvide(size) + MERGE_AMPLIFICATION * indexBytes,
                         size.filterAndIndexBytes(),
                         memoryBudget(size),
+                        size.headTableBytes(),
                         databases,
                         indexBytes,
                         byIndex.stream().mapToLong(Report.Index::graphBytes).sum()),

@@ -1,0 +1,78 @@
+package io.cairn.engine.rows;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * What an overwrite must know about a stored string, in one number: its expiry time plus one, above two bits that tell
+ * whether it has a value row. It describes the same strings as a replay hint, so a SET that has not read its key still
+ * gets a hint.
+ *
+ * <p><i>Immutable.</i>
+ */
+public final class HeadFacts {
+    /** The result for a key that is unknown, or that is not such a string. */
+    public static final long NONE = 0;
+
+    /** A string that has neither a value row nor an expiry time. */
+    public static final long PLAIN = 1;
+
+    /** The longest string that has facts. */
+    public static final int MAX_STRING_BYTES = 8 << 10;
+
+    private static final long WITH_VALUE_ROW = 2;
+    private static final int KIND_BITS = 2;
+    private static final long MAX_EXPIRY_MILLIS = (Long.MAX_VALUE >>> KIND_BITS) - 1;
+
+    // The header of a meta row: its first byte for a string, and the flags in its second byte.
+    private static final int STRING = 0x10;
+    private static final int HAS_EXPIRY = 0x80;
+    private static final int IS_IN_ROWS_OR_HAS_FIELD_EXPIRY = 0x60;
+
+    private static final byte[] HYPERLOGLOG = {'H', 'Y', 'L', 'L'};
+
+    private HeadFacts() {}
+
+    /** Describes a row as META stores it. A tombstone, and a long row that an earlier release has not split, have no facts. */
+    public static long of(byte[] row) {
+        if (row.length < 2
+                || row[0] != STRING
+                || (row[1] & IS_IN_ROWS_OR_HAS_FIELD_EXPIRY) != 0
+                || row.length < SplitRow.headerBytes(row)
+                || SplitRow.isLong(row)
+                || SplitRow.payloadBytes(row) > MAX_STRING_BYTES) {
+            return NONE;
+        }
+        boolean isHead = SplitRow.isHead(row);
+        if (!isHead && isHyperLogLog(row)) {
+            return NONE;
+        }
+        long kind = isHead ? WITH_VALUE_ROW : PLAIN;
+        if ((row[1] & HAS_EXPIRY) == 0) {
+            return kind;
+        }
+        long millis = ByteBuffer.wrap(row).getLong(2);
+        return millis < 0 || millis > MAX_EXPIRY_MILLIS ? NONE : (millis + 1) << KIND_BITS | kind;
+    }
+
+    private static boolean isHyperLogLog(byte[] row) {
+        int start = SplitRow.headerBytes(row);
+        int end = Math.min(row.length, start + HYPERLOGLOG.length);
+        return Arrays.equals(row, start, end, HYPERLOGLOG, 0, HYPERLOGLOG.length);
+    }
+
+    /** Whether the string is long enough to be {@linkplain SplitRow split}. */
+    public static boolean hasValueRow(long facts) {
+        return (facts & WITH_VALUE_ROW) != 0;
+    }
+
+    /** The expiry time, or -1 if there is none. */
+    public static long expireAtMillis(long facts) {
+        return (facts >>> KIND_BITS) - 1;
+    }
+
+    /** The memory that a key with these facts takes in a full head table. */
+    public static double tableBytes(long facts) {
+        return facts == NONE ? 0 : facts == PLAIN ? 8.5 : 17;
+    }
+}

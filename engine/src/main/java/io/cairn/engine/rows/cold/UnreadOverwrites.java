@@ -1,0 +1,364 @@
+package io.cairn.engine.rows.cold;
+
+import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.HeadFacts;
+import io.cairn.engine.rows.Overwrites;
+import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.buffer.Memtable;
+import io.cairn.engine.rows.rocks.RocksDatabase;
+import io.cairn.platform.Switch;
+import io.cairn.platform.time.Stopwatch;
+import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets strings be overwritten with the facts in a {@link HeadTable}. It builds that table when the lookups of overwrites
+ * have paid for a scan, and gives it the memory that the {@link HeadBudget} allows.
+ *
+ * <p>A row cache of a configured size yields no memory, so such a store has no table.
+ *
+ * <p><i>Thread-safe.</i>
+ */
+final class UnreadOverwrites extends KeySummary implements Overwrites {
+    private static final Logger LOG = LoggerFactory.getLogger(UnreadOverwrites.class);
+
+    /** The value of {@link Switch#HEAD_TABLE} with which the table does not wait for demand. */
+    private static final int ALWAYS = 2;
+
+    /** The divisor of the pool size that gives the least size of the row cache. */
+    private static final int ROW_CACHE_SHARE = 8;
+
+    /** A flush waits for the scan to add at most this many keys. */
+    private static final int BATCH_KEYS = 1024;
+
+    /** Tells from memory that only the files can have the head of a key. */
+    @FunctionalInterface
+    interface Coldness {
+        boolean isCold(int hash, int namespace, byte[] key);
+    }
+
+    private final Coldness coldness;
+    private final ValueFirstReads valueFirst;
+    private final KeyReader reader;
+    private final PointReaderKeeper points;
+    private final PoolUsers neighbours;
+    private final MemoryPool pool;
+    private final SummaryMemory memory;
+    private final MemoryPool.Lease yielding;
+    private final LongAdder hits = new LongAdder();
+    private final LongAdder misses = new LongAdder();
+    private final LongAdder replayed = new LongAdder();
+    private volatile @Nullable HeadTable current;
+    private volatile long neededBytes;
+
+    // Guarded by this.
+    private @Nullable HeadBudget budget;
+    private long keys;
+    private long expiringKeys;
+    private double narrowShare = Double.NaN; // of all keys, at the last complete scan
+    private double wideShare;
+    private boolean isComplete; // whether a scan has passed all keys since the table last grew
+
+    UnreadOverwrites(
+            RocksDatabase database,
+            Coldness coldness,
+            ValueFirstReads valueFirst,
+            KeyReader reader,
+            PointReaderKeeper points,
+            PoolUsers neighbours) {
+        super("the head table", database);
+        this.coldness = coldness;
+        this.valueFirst = valueFirst;
+        this.reader = reader;
+        this.points = points;
+        this.neighbours = neighbours;
+        this.pool = database.tuning().options().pool();
+        this.memory = new SummaryMemory(pool, this::bytes, neighbours::rowCacheBytes);
+        this.yielding = pool.yielding(this::yieldMemory);
+    }
+
+    // ---- writes
+
+    @Override
+    public long find(int hash, int namespace, byte[] key) {
+        HeadTable table = current;
+        if (table == null || !coldness.isCold(hash, namespace, key)) { // before the table, which a flush updates first
+            return HeadFacts.NONE;
+        }
+        long facts = table.find(namespace, key);
+        // A flush that has not found this table here has not updated it.
+        boolean isUsable = facts != HeadFacts.NONE
+                && current == table
+                && (HeadFacts.hasValueRow(facts) || valueFirst.allowsUnreadOverwrite(key));
+        return isUsable ? facts : HeadFacts.NONE;
+    }
+
+    @Override
+    public void assumed(byte[] key, long facts) {
+        if (!HeadFacts.hasValueRow(facts)) {
+            valueFirst.mayLeaveValueRow(key);
+        }
+        hits.increment();
+    }
+
+    @Override
+    public void usedHead(int hash) {
+        if (reader.takeHeadRead(hash)) {
+            misses.increment();
+        }
+    }
+
+    /** Counts a write that a replay has applied without a read. After a promotion, it would need the table for that. */
+    void replayedUnread() {
+        replayed.increment();
+    }
+
+    /** See {@link HeadTable#flushed}. */
+    void flushed(Memtable memtable) {
+        HeadTable table = current;
+        if (table != null) {
+            try {
+                table.flushed(memtable);
+            } catch (RuntimeException | Error e) {
+                table.shrinkTo(0); // its entries may be outdated
+                throw e;
+            }
+        }
+    }
+
+    // ---- life cycle
+
+    @Override
+    public synchronized boolean maintain(long allKeys, long allExpiringKeys) {
+        if (!Switch.HEAD_TABLE.isOn() || !(pool.isLimited() || Switch.HEAD_TABLE_BYTES.isOn())) {
+            return false;
+        }
+        keys = Math.max(0, allKeys);
+        expiringKeys = Math.max(0, allExpiringKeys);
+        try {
+            return round();
+        } finally {
+            memory.settle();
+        }
+    }
+
+    /** The first call ignores the events so far, so that recovery causes no scan. */
+    private HeadBudget updatedBudget() {
+        HeadBudget.Counts counts = new HeadBudget.Counts(
+                hits.sum(),
+                misses.sum() + replayed.sum(),
+                neighbours.rowCacheHits() - reader.lookups(), // the command for which a key is loaded then has a hit
+                points.shortRowHits());
+        HeadBudget known = budget == null ? new HeadBudget(counts, Stopwatch.nanos()) : budget;
+        known.update(counts, Stopwatch.nanos());
+        budget = known;
+        return known;
+    }
+
+    private boolean isWanted(HeadBudget of) {
+        return keys > 0 && (!of.isIdle() || Switch.HEAD_TABLE.value() == ALWAYS);
+    }
+
+    @Override
+    protected void review() {
+        HeadBudget known = updatedBudget();
+        HeadTable table = current;
+        if (!isWanted(known)) {
+            release();
+            points.limitShortRows(Long.MAX_VALUE);
+            neighbours.keepKeyFilterSmall(false);
+            neededBytes = 0;
+        } else if (table != null) {
+            long affordable = claim(known, table.shape());
+            if (table.bytes() - affordable > memory.negligibleBytes()) {
+                memory.discarded(table.shrinkTo(affordable));
+                delayRetry();
+            }
+        }
+    }
+
+    private void release() {
+        memory.discarded(bytes());
+        current = null;
+    }
+
+    @Override
+    protected @Nullable Scan beginIfDue() {
+        HeadBudget known = budget;
+        if (known == null
+                || !isWanted(known)
+                || !(known.hasPaidForScan(keys) || Switch.HEAD_TABLE.value() == ALWAYS)
+                || !isIntact()) {
+            return null;
+        }
+        HeadTable.Shape needed = neededShape();
+        neededBytes = needed.bytes();
+        HeadTable table = current;
+        if (table == null || table.isClogged() || table.shape().isFarFrom(needed)) {
+            table = new HeadTable(needed);
+        }
+        long bytes = Math.min(table.shape().bytes(), claim(known, table.shape()));
+        long moreBytes = bytes - table.bytes();
+        boolean isWorthGrowing = moreBytes >= table.shape().segmentBytes()
+                && (bytes == table.shape().bytes()
+                        || moreBytes >= 2 * memory.negligibleBytes()
+                        || Switch.HEAD_TABLE_BYTES.isOn());
+        if (!isWorthGrowing && (isComplete || table.bytes() == 0)) {
+            return null;
+        }
+        if (table != current) {
+            release();
+            memory.collect();
+            current = table;
+        }
+        isComplete = false;
+        if (isWorthGrowing) {
+            memory.reserve(moreBytes);
+            table.growTo(bytes);
+        }
+        known.scanned();
+        return new Filling(table);
+    }
+
+    /** Until a scan has counted the strings, every key may be one, and every value row may belong to one. */
+    private HeadTable.Shape neededShape() {
+        int segmentBytes = (int) Switch.HEAD_SEGMENT_BYTES.value();
+        if (!Double.isNaN(narrowShare)) {
+            return HeadTable.Shape.of(narrowShare * keys, wideShare * keys, segmentBytes);
+        }
+        long longKeys = database.estimatedRows(Family.VALUES);
+        return HeadTable.Shape.of(
+                (double) Math.max(0, keys - Math.max(expiringKeys, longKeys)),
+                (double) Math.min(keys, expiringKeys + longKeys),
+                segmentBytes);
+    }
+
+    /** A scan that fills the empty segments of a table, and counts the strings for the shape of the next one. */
+    private final class Filling implements Scan {
+        private final HeadTable table;
+        private final long begunNanos = Stopwatch.nanos();
+        private long rows;
+        private long narrowRows;
+        private long wideRows;
+
+        Filling(HeadTable table) {
+            this.table = table;
+        }
+
+        @Override
+        public boolean isObsolete() {
+            return current != table || table.bytes() == 0;
+        }
+
+        @Override
+        public byte @Nullable [] read(Step step) {
+            long flushes = table.flushes();
+            long endRows = rows + Switch.HEAD_STEP_KEYS.value();
+            HeadTable.Batch batch = table.new Batch((int) Math.min(BATCH_KEYS, Switch.HEAD_STEP_KEYS.value()));
+            byte[] from = step.from();
+            try (RowCursor metas = step.cursor(Family.META)) {
+                metas.seekToFirst();
+                do {
+                    int count = batch.read(metas);
+                    if (!table.scanned(batch, flushes)) {
+                        break;
+                    }
+                    count(batch, count);
+                    from = metas.valid() ? metas.key() : null;
+                    step.pauseAfter(count);
+                } while (from != null && rows < endRows && !step.isOver());
+            }
+            return from;
+        }
+
+        private void count(HeadTable.Batch batch, int count) {
+            rows += count;
+            for (int i = 0; i < count; i++) {
+                narrowRows += batch.facts(i) == HeadFacts.PLAIN ? 1 : 0;
+                wideRows += batch.facts(i) > HeadFacts.PLAIN ? 1 : 0;
+            }
+        }
+
+        @Override
+        public void ended(boolean hasPassedAll) {
+            isComplete = hasPassedAll;
+            if (hasPassedAll && rows > 0) {
+                narrowShare = (double) narrowRows / rows;
+                wideShare = (double) wideRows / rows;
+                neededBytes = neededShape().bytes();
+                LOG.debug(
+                        "filled the head table bytes={} needed_bytes={} millis={}",
+                        table.bytes(),
+                        neededBytes,
+                        (Stopwatch.nanos() - begunNanos) / 1_000_000);
+            }
+        }
+    }
+
+    // ---- memory
+
+    long bytes() {
+        HeadTable table = current;
+        return table == null ? 0 : table.bytes();
+    }
+
+    /**
+     * Returns how much memory a table may have. If that is too little, it first takes the blocks that save fewer reads, and
+     * asks the key filter for the room that it has kept for further keys.
+     */
+    private long claim(HeadBudget of, HeadTable.Shape shape) {
+        if (Switch.HEAD_TABLE_BYTES.isOn()) {
+            return Switch.HEAD_TABLE_BYTES.value();
+        }
+        long marginBytes = memory.negligibleBytes() / 2; // for users of the pool that grow gradually
+        long rowCacheBytes = marginBytes + Math.max(pool.bytes() / ROW_CACHE_SHARE, of.rowCacheBytes(shape.bytes()));
+        long blockBytes = points.shortRowBytes();
+        long surplus = bytes() + memory.roomBytes() - rowCacheBytes - shape.bytes();
+        if (surplus + blockBytes <= -shape.bytes()) { // the row cache is worth all of it
+            points.limitShortRows(Long.MAX_VALUE);
+        } else {
+            long keptBytes = Math.max(of.blockBytes(shape.bytes()), blockBytes + surplus);
+            points.limitShortRows(keptBytes);
+            if (keptBytes > blockBytes + surplus) {
+                neighbours.keepKeyFilterSmall(true);
+            }
+        }
+        return bytes() + memory.roomBytes() - rowCacheBytes;
+    }
+
+    /** Gives up what another user of the pool needs, and the row cache cannot yield. */
+    private void yieldMemory() {
+        HeadTable table = current;
+        if (table != null && pool.isLimited()) {
+            long excess = pool.bytes() / ROW_CACHE_SHARE - memory.roomBytes();
+            if (excess > memory.negligibleBytes()) {
+                memory.discarded(table.shrinkTo(table.bytes() - excess));
+                memory.collect();
+            }
+        }
+    }
+
+    /** Adds statistics under their INFO names. */
+    void stats(Map<String, Long> stats) {
+        long hit = hits.sum();
+        long missed = misses.sum();
+        stats.put("head_table_bytes", bytes());
+        stats.put("head_table_needed_bytes", neededBytes);
+        stats.put("head_table_hits", hit);
+        stats.put("head_table_misses", missed);
+        stats.put("head_table_hit_percent", 100 * hit / Math.max(1, hit + missed));
+        stats.put("head_table_scans", scans());
+    }
+
+    void close() {
+        endRounds();
+        yielding.close();
+        release();
+        memory.settle();
+        memory.close();
+    }
+}

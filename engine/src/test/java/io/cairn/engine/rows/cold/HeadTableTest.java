@@ -1,0 +1,106 @@
+package io.cairn.engine.rows.cold;
+
+import static io.cairn.engine.entry.ByteText.bytes;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
+import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.hint.OldString;
+import io.cairn.engine.rows.HeadFacts;
+import io.cairn.engine.rows.SplitRow;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+/** The parts of the head table that need no store. */
+class HeadTableTest {
+    @Test
+    void factsDescribeTheSameStringsAsHints() {
+        for (ValueType type : ValueType.values()) {
+            for (int length : new int[] {0, 3, 4, 384, 385, 8192, 8193}) {
+                for (long expiry : new long[] {MetaRow.NO_EXPIRY, 0, 1, 4_000_000_000_000L}) {
+                    for (String start : new String[] {"text", "HYLL"}) {
+                        byte[] payload = Arrays.copyOf(bytes(start), length);
+                        compare(MetaRow.of(type, Encoding.RAW, false, expiry, payload));
+                        compare(MetaRow.of(type, Encoding.RAW, true, expiry, payload));
+                    }
+                }
+            }
+        }
+        assertEquals(HeadFacts.NONE, HeadFacts.of(string(Long.MAX_VALUE, 1)), "the time does not fit");
+        assertEquals(HeadFacts.NONE, HeadFacts.of(string(1, 1000)), "an earlier release has not split it");
+    }
+
+    private static byte[] string(long expiry, int length) {
+        return MetaRow.of(ValueType.STRING, Encoding.RAW, false, expiry, new byte[length]);
+    }
+
+    private static void compare(byte[] row) {
+        byte[] stored = SplitRow.isLong(row) ? SplitRow.head(row) : row;
+        long facts = HeadFacts.of(stored);
+        assertEquals(
+                OldString.of(stored),
+                facts == HeadFacts.NONE
+                        ? null
+                        : new OldString(HeadFacts.hasValueRow(facts), HeadFacts.expireAtMillis(facts)));
+    }
+
+    @Test
+    void slotsHoldNearlyAllKeysAndNeverReturnOtherFacts() {
+        int keys = 60_000;
+        Fingerprints prints = new Fingerprints();
+        HeadSlots slots = new HeadSlots(true, HeadSlots.segmentsFor(true, keys, 1 << 16), 1 << 16);
+        while (slots.allocated() < slots.segments()) {
+            slots.grow();
+        }
+        int refused = 0;
+        for (int key = 0; key < keys; key++) {
+            refused += slots.put(prints.of(bytes("key:" + key)), key + 1) ? 0 : 1;
+        }
+        assertTrue(refused < keys / 100, "refused " + refused);
+        for (int key = 0; key < keys; key += 2) {
+            slots.put(prints.of(bytes("key:" + key)), HeadFacts.NONE);
+        }
+        slots.shrink();
+        int found = 0;
+        for (int key = 0; key < 2 * keys; key++) {
+            long facts = slots.find(prints.of(bytes("key:" + key)));
+            if (facts != HeadFacts.NONE) {
+                assertTrue(facts == key + 1 && key % 2 == 1 && key < keys, "key " + key);
+                found++;
+            }
+        }
+        assertEquals((double) slots.allocated() / slots.segments(), 2.0 * found / keys, 0.03);
+    }
+
+    @Test
+    void takesAndYieldsAnyShareOfItsMemory() {
+        HeadTable table = new HeadTable(new HeadTable.Shape(7, 2, 128));
+        for (int segments : new int[] {1, 9, 4, 5, 0, 20, 0}) {
+            table.growTo(segments * 128L);
+            table.shrinkTo(segments * 128L);
+            assertEquals(Math.min(9, segments) * 128L, table.bytes());
+        }
+    }
+
+    @Test
+    void aCacheKeepsItsMemoryWhileItSavesMoreReadsPerByte() {
+        HeadBudget budget = new HeadBudget(new HeadBudget.Counts(0, 500, 0, 0), 0);
+        assertTrue(budget.isIdle());
+        assertFalse(budget.hasPaidForScan(1));
+
+        budget.update(new HeadBudget.Counts(600, 900, 9000, 50), 0);
+        assertEquals(9000, budget.rowCacheBytes(1000));
+        assertEquals(50, budget.blockBytes(1000));
+        assertTrue(budget.hasPaidForScan(100_000));
+        assertFalse(budget.hasPaidForScan(200_000));
+
+        budget.update(new HeadBudget.Counts(600, 900, 18_000, 50), TimeUnit.MINUTES.toNanos(2));
+        assertTrue(budget.rowCacheBytes(1000) > 100_000, "only reads have continued");
+        budget.update(new HeadBudget.Counts(600, 900, 18_000, 50), TimeUnit.MINUTES.toNanos(15));
+        assertTrue(budget.isIdle());
+    }
+}
