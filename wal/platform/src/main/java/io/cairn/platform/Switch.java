@@ -27,8 +27,6 @@ public enum Switch {
     REPLAY_KEY_WINDOW("cairn.replay.window", 1),
     /** Whether the declared keys of cold commands are loaded without dry runs. */
     DECLARED_KEYS("cairn.declared.keys", 1),
-    /** An event loop looks for keys in the block cache only while it finds this percentage of them there. */
-    PROBE_HIT_PERCENT("cairn.probe.hit.percent", 25),
     /** How many bytes of value rows are compared with their heads per cold read of one. With 0, every read needs the head. */
     VALUE_SCAN_BYTES("cairn.value.scan.bytes", 8 << 10),
     /** A read begins with the value row while this percentage of similar keys has one. */

@@ -96,7 +96,7 @@ public final class ColdKeys {
         }
         byte[] loaded = loadAlone(hash, namespace, key, true, mode);
         return loaded == null || SplitRow.isHead(loaded)
-                ? reader.complete(hash, namespace, key, head, mode)
+                ? reader.complete(hash, namespace, key, mode)
                 : present(loaded);
     }
 

@@ -24,8 +24,6 @@ final class KeyReader {
     private final WriteBuffer buffer;
     private final @Nullable RowCache metas;
     private final ValueFirstReads valueFirst;
-    private final BlockCacheProbes headProbes = new BlockCacheProbes();
-    private final BlockCacheProbes completeProbes = new BlockCacheProbes();
 
     /** The high half of the hash of each key whose value was read, at the index of the low half. Races are harmless. */
     private final char[] valueReads = new char[1 << Character.SIZE];
@@ -45,9 +43,7 @@ final class KeyReader {
     /** Reads a meta row, which can be only a head. */
     byte @Nullable [] head(int hash, int namespace, byte[] key, ReadMode mode) {
         int stamp = metas == null ? 0 : metas.stamp(hash);
-        byte[] row = maySkip(hash, mode)
-                ? headProbes.probe(() -> findStored(hash, namespace, key, mode))
-                : findStored(hash, namespace, key, mode);
+        byte[] row = findStored(hash, namespace, key, mode);
         if (metas != null) {
             metas.fill(hash, namespace, key, row, stamp);
         }
@@ -57,26 +53,12 @@ final class KeyReader {
         return row;
     }
 
-    /** Reads a meta row with its value, given its head if that is cached. */
-    byte @Nullable [] complete(int hash, int namespace, byte[] key, byte @Nullable [] head, ReadMode mode) {
-        // A value that the row cache may refuse is prefetched only into the block cache.
-        boolean isLong = head != null && SplitRow.payloadBytes(head) > RowCache.TOO_LONG / 2;
-        return maySkip(hash, mode) && !isLong
-                ? completeProbes.probe(() -> readComplete(hash, namespace, key, mode))
-                : readComplete(hash, namespace, key, mode);
-    }
-
-    /** Whether only the block cache could answer the read of a key, and a prefetch would bring it into the row cache. */
-    private boolean maySkip(int hash, ReadMode mode) {
-        return !mode.mayWait() && metas != null && !buffer.mayContainKey(hash);
-    }
-
     /**
      * Reads and caches a meta row with its value, without a lock. A value row in RocksDB belongs to the head that was
      * read before it unless it has been written since. Such a write is still in the write buffer, or a flush has ended.
      */
     @SuppressWarnings("ThreadPriorityCheck") // the writer needs only a moment of CPU time to finish
-    private byte @Nullable [] readComplete(int hash, int namespace, byte[] key, ReadMode mode) {
+    byte @Nullable [] complete(int hash, int namespace, byte[] key, ReadMode mode) {
         while (true) {
             long flushed = buffer.flushedFrame();
             int stamp = metas == null ? 0 : metas.stamp(hash);

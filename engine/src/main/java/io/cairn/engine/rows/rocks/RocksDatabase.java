@@ -21,7 +21,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -89,9 +88,6 @@ public final class RocksDatabase {
     private final ReadOptions persistedReads = new ReadOptions().setReadTier(ReadTier.PERSISTED_TIER);
     private final Set<RocksCursor> cursors = ConcurrentHashMap.newKeySet();
 
-    /** The lookups of the other column families always fill the block cache. */
-    private final Map<Family, BlockAdmission> admissions = new EnumMap<>(Family.class);
-
     private final DiskReads reads = new DiskReads();
     private final boolean isStrict; // false for a salvage, which does without missing and unreadable files
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
@@ -112,9 +108,6 @@ public final class RocksDatabase {
         this.handles = handles.toArray(ColumnFamilyHandle[]::new);
         for (Family family : Family.values()) {
             options.put(family, tuning.startOptions(family, targets.get(family.ordinal())));
-            if (family.hasNamespace() && !lacks(family) && tuning.prefersRowCache()) {
-                admissions.put(family, new BlockAdmission(new FamilyBlocks(db, handle(family), tuning.statistics())));
-            }
         }
     }
 
@@ -415,25 +408,18 @@ public final class RocksDatabase {
      * because the others are long.
      */
     List<byte @Nullable []> getAll(Family family, List<byte[]> keys) {
-        return getAll(family, keys, true, BATCH_VALUE_BYTES);
+        return getAll(family, keys, BATCH_VALUE_BYTES);
     }
 
     /** Like {@link #getAll(Family, List)}, for rows that go to the row cache, on one of many threads. */
     public List<byte @Nullable []> prefetchAll(Family family, List<byte[]> keys) {
-        BlockAdmission admission = admissions.get(family);
-        List<byte @Nullable []> rows = reads.ofPrefetch(
-                keys.size(),
-                () -> getAll(family, keys, admission == null || admission.admits(), LargeRows.THRESHOLD_BYTES / 2));
-        for (int i = 0; admission != null && i < keys.size(); i++) {
-            admission.record(keys.get(i), rows.get(i));
-        }
-        return rows;
+        return reads.ofPrefetch(keys.size(), () -> getAll(family, keys, LargeRows.THRESHOLD_BYTES / 2));
     }
 
-    private List<byte @Nullable []> getAll(Family family, List<byte[]> keys, boolean fillsCache, long maxBytes) {
+    private List<byte @Nullable []> getAll(Family family, List<byte[]> keys, long maxBytes) {
         int stripe = gate.enter();
         try (ReadOptions how = new ReadOptions()) {
-            how.setFillCache(fillsCache && !isCacheHeld).setValueSizeSoftLimit(maxBytes);
+            how.setFillCache(!isCacheHeld).setValueSizeSoftLimit(maxBytes);
             reads.beginBatch();
             return db.multiGetAsList(how, Collections.nCopies(keys.size(), handle(family)), keys);
         } catch (RocksDBException e) {
@@ -449,24 +435,14 @@ public final class RocksDatabase {
         if (lacks(family)) {
             return null;
         }
-        BlockAdmission admission = isCacheHeld ? null : admissions.get(family);
-        ReadOptions how = admission == null || admission.admits() ? diskReads() : uncachedReads;
         int stripe = gate.enter();
         try {
-            byte[] row;
             long begunNanos = reads.begin(mode);
             try {
-                row = mode.mayWait() ? read(family, key, how) : readIfCached(family, key);
+                return mode.mayWait() ? read(family, key, diskReads()) : readIfCached(family, key);
             } finally {
                 reads.end(mode, begunNanos);
             }
-            if (admission != null) {
-                admission.record(key, row);
-                if (mode.mayWait()) {
-                    admission.reviewIfDue();
-                }
-            }
-            return row;
         } catch (RocksDBException e) {
             throw readFailure(e);
         } finally {
@@ -516,8 +492,7 @@ public final class RocksDatabase {
             return Arrays.copyOf(buffer, length);
         }
         LargeRows.reading(length);
-        // The row cache may refuse a row of this length, so its block is always admitted.
-        return db.get(handle, how == uncachedReads ? diskReads() : how, key);
+        return db.get(handle, how, key);
     }
 
     /**

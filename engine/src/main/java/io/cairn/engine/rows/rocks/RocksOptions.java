@@ -126,14 +126,6 @@ public record RocksOptions(
         return Math.min(blockCacheBytes, Math.max(MIN_WORK_BYTES, pool.bytes() / WORK_SHARE));
     }
 
-    /**
-     * Whether the block cache should leave memory to the row cache. It should not if either has a configured size, or if
-     * filters and indexes need all of it.
-     */
-    boolean prefersRowCache() {
-        return blockCacheBytes < maxBlockCacheBytes && rowCacheBytes > pool.bytes() - blockCacheBytes;
-    }
-
     /** The number of threads among which a flush can be divided. */
     public int flushThreads() {
         int threads = Math.max(1, Math.min(CompactionLimits.MAX_FLUSH_THREADS, backgroundJobs / JOBS_PER_FLUSH_THREAD));

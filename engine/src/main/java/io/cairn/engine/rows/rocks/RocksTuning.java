@@ -342,11 +342,6 @@ public final class RocksTuning implements AutoCloseable {
         return options;
     }
 
-    /** Whether {@link BlockAdmission} applies. Only the live database has a row cache. */
-    boolean prefersRowCache() {
-        return purpose == Purpose.LIVE && options.prefersRowCache();
-    }
-
     Cache cache() {
         return cache;
     }

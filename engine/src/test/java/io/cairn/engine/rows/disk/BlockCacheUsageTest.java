@@ -17,21 +17,19 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks which lookups fill the block cache, in stores that have grown from empty beyond their row cache. */
+/** Checks that lookups fill the block cache, in a store that has grown from empty beyond its row cache. */
 class BlockCacheUsageTest {
     private static final int MIB = 1 << 20;
     private static final int BLOCK_CACHE_BYTES = 32 * MIB;
     private static final int KEYS = 60_000;
     private static final int LOOKUPS = 15_000;
     private static final int INLINE_BYTES = 250;
-    private static final int LONG_BYTES = 400;
 
     @TempDir
     Path directory;
 
     private final Random random = new Random(1);
     private RocksRowStore store;
-    private int rowBytes;
 
     @AfterEach
     void close() {
@@ -39,44 +37,21 @@ class BlockCacheUsageTest {
     }
 
     @Test
-    void scatteredLookupsLeaveTheMemoryToTheRowCacheAndSequentialOnesReadEachBlockOnce() {
-        grow(INLINE_BYTES);
-        assertScatteredLookupsCacheNoBlocks();
-        store.close();
-        open(2 * BLOCK_CACHE_BYTES);
-        assertScatteredLookupsCacheNoBlocks();
-
-        double reads = readsPerLookup(IntStream.range(0, LOOKUPS));
-        assertTrue(reads < 0.4, reads + " reads");
-    }
-
-    @Test
-    void headsAreCachedInBlocksAndTheirValuesAreNot() {
-        grow(LONG_BYTES);
-        assertScatteredLookupsCacheNoBlocks();
-    }
-
-    @Test
-    void aBlockCacheOfAConfiguredSizeIsFilled() {
-        grow(INLINE_BYTES);
-        store.close();
-        open(BLOCK_CACHE_BYTES);
+    void scatteredLookupsReadOneBlockAndSequentialOnesReadEachBlockOnce() {
+        grow();
         readsPerLookup(random.ints(LOOKUPS, 0, KEYS));
+        double scattered = readsPerLookup(random.ints(LOOKUPS, 0, KEYS));
+        assertTrue(scattered < 1.05, scattered + " reads");
         assertTrue(stat("block_cache_bytes") > 8 * MIB, stat("block_cache_bytes") + " bytes");
+
+        store.close();
+        open();
+        double sequential = readsPerLookup(IntStream.range(0, LOOKUPS));
+        assertTrue(sequential < 0.4, sequential + " reads");
     }
 
-    private void assertScatteredLookupsCacheNoBlocks() {
-        long before = stat("block_cache_bytes");
-        readsPerLookup(random.ints(LOOKUPS, 0, KEYS));
-        double reads = readsPerLookup(random.ints(LOOKUPS, 0, KEYS));
-        long added = stat("block_cache_bytes") - before;
-        assertTrue(added < 6 * MIB, added + " bytes");
-        assertTrue(reads < 1.05, reads + " reads");
-    }
-
-    private void grow(int bytes) {
-        rowBytes = bytes;
-        open(2 * BLOCK_CACHE_BYTES);
+    private void grow() {
+        open();
         for (int first = 0; first < KEYS; first += 1000) {
             RowBatch batch = store.newBatch();
             for (int i = first; i < first + 1000; i++) {
@@ -89,12 +64,12 @@ class BlockCacheUsageTest {
     }
 
     /** Small blocks make lookups in a small store as scattered as in a large one. */
-    private void open(long maxBlockCacheBytes) {
+    private void open() {
         store = RocksRowStore.open(
                 directory,
                 new RocksOptions(
                         BLOCK_CACHE_BYTES,
-                        maxBlockCacheBytes,
+                        2 * BLOCK_CACHE_BYTES,
                         2 * MIB,
                         new MemoryPool(BLOCK_CACHE_BYTES + MIB),
                         4 * MIB,
@@ -122,8 +97,8 @@ class BlockCacheUsageTest {
         return ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
     }
 
-    private byte[] row(int number) {
-        return ByteBuffer.allocate(rowBytes)
+    private static byte[] row(int number) {
+        return ByteBuffer.allocate(INLINE_BYTES)
                 .putShort((short) 0x1000)
                 .putInt(number)
                 .array();

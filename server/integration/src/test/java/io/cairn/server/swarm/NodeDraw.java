@@ -70,7 +70,6 @@ record NodeDraw(List<String> options, List<String> directives) {
             case POINT_CACHE_BYTES -> new String[] {"1", "8000000"};
             case POINT_OPEN_FILES -> new String[] {"1", "3", "1000"};
             case POINT_VERIFY -> new String[] {"1"};
-            case PROBE_HIT_PERCENT -> new String[] {"0", "100"};
             case VALUE_SCAN_BYTES -> new String[] {"0", "100000000", "100000000", "100000000"};
             case VALUE_FIRST_PERCENT, LEVEL_0_MERGE_BASE_BYTES -> new String[] {"0"};
             case COMPACTION_CPU_PERCENT -> new String[] {"1", "100"};
