@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i> Only one thread at a time may {@link #review} or close it.
  */
 final class PointReader implements AutoCloseable {
-    /** A cold read spends about half of its CPU time on such a thread. */
-    private static final int CPUS_PER_THREAD = 2;
+    /** A cold read spends about two thirds of its CPU time on such a thread. */
+    private static final double THREADS_PER_CPU = 2.0 / 3;
 
     private static final int MAX_THREADS = 32;
 
@@ -63,7 +63,7 @@ final class PointReader implements AutoCloseable {
                 new PointThread.Shared(cache, files, database.reads(), counts, maxRowsBytes, readsSectors);
         // The number of background jobs follows the CPUs that the memory budget can afford.
         int cpus = Math.min(Runtime.getRuntime().availableProcessors(), options.backgroundJobs());
-        int count = Math.max(1, Math.min(MAX_THREADS, cpus / CPUS_PER_THREAD));
+        int count = (int) Math.min(MAX_THREADS, Math.ceil(cpus * THREADS_PER_CPU));
         BlockCache blocks = cache;
         this.lease = options.pool().count(() -> blocks.bytes() + (long) count * ReadQueue.BYTES);
         try {
