@@ -948,6 +948,8 @@ java.lang.Runtime#maxMemory()
             <cairn.long>${cairn.long}</cairn.long>
             <cairn.root>${maven.multiModuleProjectDirectory}</cairn.root>
             <java.io.tmpdir>${project.build.directory}/tmp</java.io.tmpdir>
+            <!-- As for the integration tests. -->
+            <jdk.tls.server.disableExtensions>server_name</jdk.tls.server.disableExtensions>
           </systemPropertyVariables>
           <properties>
             <configurationParameters>${cairn.junit}</configurationParameters>

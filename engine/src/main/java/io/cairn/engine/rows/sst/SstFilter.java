@@ -33,7 +33,7 @@ public final class SstFilter {
         if (probes > MAX_PROBES) {
             return true;
         }
-        int line = at + LINE_BYTES * (int) ((hash & 0xFFFFFFFFL) * lines >>> Integer.SIZE);
+        int line = at + LINE_BYTES * (int) (((hash & 0xFFFFFFFFL) * lines) >>> Integer.SIZE);
         for (int i = 0, bits = (int) (hash >>> Integer.SIZE); i < probes; i++, bits *= PROBE_FACTOR) {
             if ((buffer.get(line + (bits >>> 26)) >>> (bits >>> 23 & 7) & 1) == 0) {
                 return false;
