@@ -18,8 +18,15 @@ public final class AckWaiters {
      * @param synced whether a replica counts only once it has synced the writes to disk, rather than just applied them
      * @param local whether this node must also have synced them
      * @param replicas required number of replicas
+     * @param skipsWithheld whether a replica that is sent only committed bytes needs no others while this node cannot
+     *     commit. That suits a shutdown, but not a client that waits for its own writes.
      */
-    public record Wanted(long offset, boolean synced, boolean local, int replicas) {}
+    public record Wanted(long offset, boolean synced, boolean local, int replicas, boolean skipsWithheld) {
+        /** Requires the whole offset of every replica. */
+        public Wanted(long offset, boolean synced, boolean local, int replicas) {
+            this(offset, synced, local, replicas, false);
+        }
+    }
 
     /**
      * The acknowledgements received so far.

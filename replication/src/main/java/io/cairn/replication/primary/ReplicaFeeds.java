@@ -298,9 +298,10 @@ public final class ReplicaFeeds {
     /** The current acknowledgements for a client's writes. Only online replicas count. */
     public AckWaiters.Reached reached(AckWaiters.Wanted wanted) {
         int replicas = 0;
+        boolean skips = wanted.skipsWithheld() && engine.context().committed().lacksReplicas();
         for (ReplicaFeed feed : feeds) {
-            if (counts(feed)
-                    && (wanted.synced() ? feed.hasSynced(wanted.offset()) : feed.hasAcknowledged(wanted.offset()))) {
+            long offset = skips ? Math.min(wanted.offset(), feed.committedLimit()) : wanted.offset();
+            if (counts(feed) && (wanted.synced() ? feed.hasSynced(offset) : feed.hasAcknowledged(offset))) {
                 replicas++;
             }
         }

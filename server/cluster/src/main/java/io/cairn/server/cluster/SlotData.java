@@ -47,4 +47,16 @@ public interface SlotData {
      * @return whether keys remain
      */
     boolean drop(BitSet slots);
+
+    /** Deletes all keys of a node that has left its shard. Unlike {@link #drop}, this appears in the change feed. */
+    default void flush() {
+        drop(allSlots());
+    }
+
+    /** Returns a new set of all slots. */
+    static BitSet allSlots() {
+        BitSet all = new BitSet(Topology.SLOTS);
+        all.set(0, Topology.SLOTS);
+        return all;
+    }
 }

@@ -3,6 +3,7 @@ package io.cairn.server.changes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
+import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -164,11 +165,46 @@ class CommittedChangesIT {
         Node redis = redis(primary);
         primary.text("SET", "key", 1);
         redis.awaitReply("1", "EXISTS", "key");
+        loseTheMember();
+        primary.text("FAILOVER", "TO", "127.0.0.1", redis.port());
+        redis.awaitInfo("role:master");
+    }
+
+    private void loseTheMember() throws IOException {
         member.kill();
         long end = Long.parseLong(primary.field("master_repl_offset"));
         primary.text("CONFIG", "SET", "repl-ping-replica-period", 1);
         Await.await("an unconfirmed heartbeat", () -> Long.parseLong(primary.field("master_repl_offset")) > end);
-        primary.text("FAILOVER", "TO", "127.0.0.1", redis.port());
+    }
+
+    @Test
+    void aShutdownDoesNotWaitForBytesThatRedisIsNotSent() throws IOException, InterruptedException {
+        startGroup(Program.IN_PROCESS);
+        Node redis = redis(primary);
+        primary.text("SET", "key", 1);
+        redis.awaitReply("1", "EXISTS", "key");
+        loseTheMember();
+        primary.text("CONFIG", "SET", "shutdown-timeout", 3600);
+        RespClient operator = testbed.closeLater(primary.connect());
+        operator.send("SHUTDOWN");
+        operator.flush();
+        primary.server().awaitShutdown();
+    }
+
+    @Test
+    void aShardWithoutItsMembersStillHandsOverToRedis() throws IOException {
+        NodeGroup nodes = testbed.startClusterNodes(2, "--min-replicas-to-ack", "1", "--shutdown-timeout", "0");
+        primary = nodes.get(0);
+        member = nodes.get(1);
+        Node redis = testbed.add(Program.peer(PeerServer.REDIS_8_6), Presets.cluster(Presets.NEVER_MILLIS))
+                .start();
+        Cluster.join(nodes.plus(List.of(redis)), primary).addMembers(primary, member);
+        redis.awaitReply("OK", "CLUSTER", "REPLICATE", primary.id());
+        primary.awaitReply(redis.id(), "CLUSTER", "REPLICAS", primary.id());
+        primary.awaitReply("OK", "SET", "key", 1);
+        redis.awaitReply("1", "DBSIZE");
+        loseTheMember();
+        redis.text("CLUSTER", "FAILOVER");
         redis.awaitInfo("role:master");
     }
 }

@@ -46,6 +46,9 @@ public final class GroupData implements SlotData {
 
     @Override
     public boolean drop(BitSet slots) {
-        return slots.cardinality() == Topology.SLOTS && keyspace.drop(slots);
+        if (slots.cardinality() == Topology.SLOTS) {
+            keyspace.flush(); // A group has no other shard to which the keys could have moved.
+        }
+        return false;
     }
 }

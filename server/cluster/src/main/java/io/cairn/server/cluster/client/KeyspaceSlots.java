@@ -88,19 +88,32 @@ public final class KeyspaceSlots implements SlotData {
     public boolean drop(BitSet slots) {
         synchronized (batch) {
             if (slots.cardinality() == Topology.SLOTS) {
-                search(slots);
-                runExclusively(() -> {
-                    if (!isEmpty()) {
-                        batch.whole().flushAll();
-                        batch.passOn(0, SlotControlRecord.foreignKeys());
-                        batch.passOn(0, FLUSHALL);
-                        batch.endUnit();
-                    }
+                dropAll(() -> {
+                    batch.passOn(0, SlotControlRecord.foreignKeys());
+                    batch.passOn(0, FLUSHALL);
+                    batch.endUnit();
                 });
                 return false;
             }
             return dropSome(slots);
         }
+    }
+
+    @Override
+    public void flush() {
+        synchronized (batch) {
+            dropAll(() -> batch.logOutOfBand(FLUSHALL));
+        }
+    }
+
+    private void dropAll(Runnable log) {
+        search(SlotData.allSlots());
+        runExclusively(() -> {
+            if (!isEmpty()) {
+                batch.whole().flushAll();
+                log.run();
+            }
+        });
     }
 
     /** Runs one step of the deletion. The keys are hidden from clients from the first call on. */

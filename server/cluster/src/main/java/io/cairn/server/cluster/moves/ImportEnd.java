@@ -22,7 +22,7 @@ final class ImportEnd {
     ImportEnd(EngineContext context) {
         this.context = context;
         this.batch = new CommittableBatch(context, true);
-        this.deletion = new KeyDeletion(context);
+        this.deletion = KeyDeletion.ofFailedImport(context);
     }
 
     /** Deletes some keys of these slots. Returns whether none remain. */

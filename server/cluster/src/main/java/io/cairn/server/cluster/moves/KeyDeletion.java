@@ -27,6 +27,7 @@ public final class KeyDeletion {
 
     private final EngineContext context;
     private final CommittableBatch batch;
+    private final boolean isHidden;
     /** The slots that the deletion in progress has found empty. Another search would scan their tombstones again. */
     private final BitSet emptied = new BitSet();
 
@@ -35,9 +36,19 @@ public final class KeyDeletion {
     /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
     private byte[] reached = new byte[0];
 
-    /** Creates a deletion for the engine's keyspace. */
+    /** Creates a deletion of keys that have moved to another shard. The change feed does not show it. */
     public KeyDeletion(EngineContext context) {
+        this(context, true);
+    }
+
+    /** Creates a deletion of the keys of a failed import. The change feed shows it, because it has shown their creation. */
+    static KeyDeletion ofFailedImport(EngineContext context) {
+        return new KeyDeletion(context, false);
+    }
+
+    private KeyDeletion(EngineContext context, boolean isHidden) {
         this.context = context;
+        this.isHidden = isHidden;
         this.batch = new CommittableBatch(context, true);
         batch.mode().streaming(true); // This node must not expire these keys.
     }
@@ -96,7 +107,9 @@ public final class KeyDeletion {
             keys.forEach(key -> batch.set(0, key, null));
             List<byte[]> command = new ArrayList<>(List.of(UNLINK));
             command.addAll(keys);
-            batch.passOn(0, SlotControlRecord.foreignKeys());
+            if (isHidden) {
+                batch.passOn(0, SlotControlRecord.foreignKeys());
+            }
             batch.passOn(0, command.toArray(byte[][]::new));
             batch.endUnit();
             batch.commit();

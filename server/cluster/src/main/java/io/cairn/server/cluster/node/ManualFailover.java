@@ -190,6 +190,7 @@ final class ManualFailover {
                     obstacle());
             end();
         } else if (replica != null && messenger.isPaused && !replica.is(NodeFlag.FAILED)) {
+            ports.admitSuccessor(replica.ip(), replica.port());
             messenger.heartbeat(replica.link, BusMessage.Type.PING);
         }
     }

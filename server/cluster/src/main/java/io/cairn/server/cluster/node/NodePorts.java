@@ -140,6 +140,11 @@ public interface NodePorts {
      */
     void drop(BitSet slots, boolean keepsCopy, Runnable dropped);
 
+    /** Deletes all keys, as {@link SlotData#flush} does. */
+    default void flush(Runnable flushed) {
+        drop(SlotData.allSlots(), false, flushed);
+    }
+
     /** Pauses writes until {@link #resume}; {@code paused} runs once the offset no longer advances. */
     void pause(Runnable paused);
 
@@ -147,6 +152,9 @@ public interface NodePorts {
     default void drainAndPause(Runnable paused) {
         pause(paused);
     }
+
+    /** Lets the replica at this address receive the end of the WAL until {@link #resume}, even if that cannot be committed. */
+    default void admitSuccessor(String host, int port) {}
 
     /** Resumes writes after {@link #pause}. */
     void resume();

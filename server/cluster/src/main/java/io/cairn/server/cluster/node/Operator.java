@@ -184,10 +184,8 @@ final class Operator {
 
     /** Promotes the local replica and deletes all its keys. */
     private void promoteAndFlush() {
-        BitSet all = new BitSet(Topology.SLOTS);
-        all.set(0, Topology.SLOTS);
         nodes.replicated = OpenSlots.NONE;
-        role.leadAndFlush(() -> claims.drop(all, false, () -> {}));
+        role.leadAndFlush(claims::flush);
     }
 
     /** Leaves the shard and becomes an empty primary. */

@@ -160,13 +160,20 @@ final class SlotClaims {
     }
 
     /** Deletes the keys of these slots. The slots cannot be assigned to this node until that completes. */
-    void drop(BitSet slots, boolean keepsCopy, Runnable dropped) {
+    private void drop(BitSet slots, boolean keepsCopy, Runnable dropped) {
         LOG.info("deleting the keys of slots that this node no longer owns slots={}", slots.cardinality());
         dropping.or(slots);
         ports.drop(slots, keepsCopy, () -> {
             dropping.andNot(slots);
             dropped.run();
         });
+    }
+
+    /** Deletes all keys of a node that has left its shard. No slot can be assigned to it until that completes. */
+    void flush() {
+        LOG.info("deleting all keys because this node has left its shard");
+        dropping.set(0, Topology.SLOTS);
+        ports.flush(dropping::clear);
     }
 
     /** Returns whether the slot's old keys are still being deleted. */

@@ -51,6 +51,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -571,10 +572,19 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void drop(BitSet gone, boolean keepsCopy, Runnable dropped) {
         if (keepsCopy) {
-            keepCopy(0, gone, () -> drop(0, gone, dropped));
+            keepCopy(0, gone, () -> delete(0, () -> slots.drop(gone), dropped));
         } else {
-            drop(0, gone, dropped);
+            delete(0, () -> slots.drop(gone), dropped);
         }
+    }
+
+    @Override
+    public void flush(Runnable flushed) {
+        BooleanSupplier step = () -> {
+            slots.flush();
+            return false;
+        };
+        delete(0, step, flushed);
     }
 
     /** A node that has become a replica meanwhile deletes nothing, and needs no copy. */
@@ -592,14 +602,15 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         });
     }
 
-    private void drop(long inMillis, BitSet gone, Runnable dropped) {
+    /** Repeats a step, which returns whether keys remain, until it has neither failed nor left any. */
+    private void delete(long inMillis, BooleanSupplier step, Runnable dropped) {
         role.run(inMillis, () -> {
             long retryInMillis = DROP_RETRY_MILLIS;
             try {
-                retryInMillis = slots.drop(gone) ? DROP_PAUSE_MILLIS : 0;
+                retryInMillis = step.getAsBoolean() ? DROP_PAUSE_MILLIS : 0;
             } finally {
                 if (retryInMillis > 0) {
-                    drop(retryInMillis, gone, dropped);
+                    delete(retryInMillis, step, dropped);
                 } else {
                     done(dropped);
                 }
@@ -615,6 +626,11 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     @Override
     public void drainAndPause(Runnable paused) {
         handover.drainAndPause(() -> done(paused));
+    }
+
+    @Override
+    public void admitSuccessor(String host, int port) {
+        handover.admitSuccessor(host, port);
     }
 
     @Override

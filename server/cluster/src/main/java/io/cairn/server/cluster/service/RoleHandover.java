@@ -110,12 +110,24 @@ public final class RoleHandover {
         }
     }
 
+    /** A successor that is sent only committed bytes could not reach the final offset if nothing will commit it. */
+    void admitSuccessor(String host, int port) {
+        role.run(() -> {
+            if (isHandingOver && engine.context().committed().lacksReplicas()) {
+                replication.get().feeds().all().stream()
+                        .filter(feed -> feed.isAt(host, port))
+                        .forEach(feed -> feed.successor(true));
+            }
+        });
+    }
+
     /** Ends a completed or aborted handover. */
     void resume() {
         role.run(() -> {
             endedHandovers++;
             isHandingOver = false;
             isDraining = false;
+            replication.get().feeds().all().forEach(feed -> feed.successor(false));
             updatePause();
             replication.get().feeds().quiet(false);
             ConsumerDrain consumers = drain;

@@ -141,6 +141,8 @@ class MockSourceIT {
                     () -> client.succeed("CLUSTER", "COUNTKEYSINSLOT", SLOT).equals(1L));
         }
         awaitFailed("Connection lost to source");
+        String changes = Endpoint.format(client.list("CHANGES", "READ", "-", "MATCH", "b"));
+        assertTrue(changes.matches(".*SET, b, north.*UNLINK, b.*"), changes);
         try (RespClient source = begin('c')) {
             say(source, "SNAPSHOT-EOF");
             expect(source, "REQUEST-PAUSE");
