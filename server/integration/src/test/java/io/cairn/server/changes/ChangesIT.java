@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.Latin1;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
@@ -15,10 +16,14 @@ import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.stream.IntStream;
@@ -243,6 +248,21 @@ class ChangesIT {
             }
         }
         assertTrue(within.size() > 1, within.toString());
+        List<String> parts = CommandRun.of("changes", "-p", node.port(), "--from", start, "--no-follow")
+                .exited(0)
+                .out()
+                .lines()
+                .map(line -> line.substring(line.indexOf("\"first\""), line.indexOf(",\"commands\"")))
+                .map(marks -> marks.replace("\"", ""))
+                .distinct()
+                .toList();
+        assertEquals(
+                List.of(
+                        "first:true,last:true",
+                        "first:true,last:false",
+                        "first:false,last:false",
+                        "first:false,last:true"),
+                parts);
         assertEquals(
                 Stream.concat(IntStream.rangeClosed(1, 60).mapToObj(i -> "1 [k" + i), Stream.of("1 [other"))
                         .toList(),
@@ -251,6 +271,65 @@ class ChangesIT {
                 Page.read(node, within.get(0), "MATCH", "k1").transactions().get(0);
         assertTrue(
                 rest.isLast() && rest.commands().isEmpty(), "the last part arrives even if the filter leaves it empty");
+    }
+
+    @Test
+    void verifiesTheRestOfATransactionAfterARestart() throws IOException {
+        Node node = start("--wal-segment-bytes", "60000");
+        node.text("SET", "before", 1);
+        Position start = Objects.requireNonNull(Position.parse(Page.present(node)));
+        node.text("EVAL", "redis.call('SET', 'a', 1) return redis.call('SET', 'b', 'intact')", 0);
+        long afterMulti = start.offset() + "*1\r\n$5\r\nMULTI\r\n".length();
+        String within = new Position(start.history(), afterMulti, 0, true, 0, -1).toString();
+        assertEquals(
+                List.of("0 [a] [SET, a, 1]; 0 [b] [SET, b, intact]"),
+                Page.read(node, within).texts());
+        for (int i = 0; i < 4; i++) {
+            node.text("SET", "filler", "v".repeat(50_000));
+        }
+        node.text("SAVE");
+        node.stop();
+        try (Stream<Path> files = Files.walk(node.directory())) {
+            for (Path file :
+                    files.filter(each -> each.toString().endsWith(".log")).toList()) {
+                String text = Latin1.text(Files.readAllBytes(file));
+                if (text.contains("$6\r\nintact")) {
+                    Files.writeString(file, text.replace("intact", "broken"), StandardCharsets.ISO_8859_1);
+                }
+            }
+        }
+        Object reply = node.start().call(Page.request(within, "COUNT", 1));
+        assertTrue(reply instanceof RespClient.Failure, Endpoint.format(reply));
+    }
+
+    @Test
+    void aLoadIsABreak() throws IOException {
+        Node node = start();
+        node.text("SET", "key", 1);
+        String position = Page.present(node);
+        node.text("SET", "key", 2);
+        node.text("SAVE");
+        Node loaded = testbed.add(Program.IN_PROCESS);
+        CommandRun.of("load", "--dir", loaded.directory(), node.directory().resolve("dump.rdb"))
+                .exited(0);
+        Page.refused(loaded.start(), position, "NOTRETAINED");
+    }
+
+    @Test
+    void aReplicaThatLeavesItsShardShowsItsFlush() throws IOException {
+        NodeGroup nodes = testbed.startClusterNodes(2, "--min-replicas-to-ack", "0");
+        Node primary = nodes.get(0);
+        Node replica = nodes.get(1);
+        Cluster.join(nodes, primary).awaitOk();
+        replica.awaitReply("OK", "CLUSTER", "REPLICATE", primary.id());
+        primary.text("SET", "key", 1);
+        replica.awaitReply("1", "DBSIZE");
+        nodes.awaitInSync(1);
+        String position = Page.present(replica);
+        replica.text("CLUSTER", "RESET");
+        assertEquals(
+                List.of("0 [] [FLUSHALL]"),
+                Page.read(replica, position, "BLOCK", 0).texts());
     }
 
     @Test
@@ -266,7 +345,7 @@ class ChangesIT {
         successor.text("SET", "new", 1);
         String ahead = Page.present(successor);
         lagging.text("REPLICAOF", "127.0.0.1", unstarted.port());
-        assertEquals(new Page(ahead, 0, List.of()), Page.read(lagging, ahead));
+        assertEquals(new Page(ahead, 1, List.of()), Page.read(lagging, ahead));
 
         primary.text("SET", "lost", "x".repeat(200));
         String lost = Page.read(primary, common).next();

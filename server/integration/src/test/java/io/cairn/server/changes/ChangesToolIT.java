@@ -54,7 +54,7 @@ class ChangesToolIT {
         node.text("SET", "a:2", new byte[] {0, -1});
         String changes = CommandRun.of(command).exited(0).out();
         assertEquals("""
-                {"type":"transaction","position":"%s","unix_ms":0,"last":true,"commands":\
+                {"type":"transaction","position":"%s","unix_ms":0,"first":true,"last":true,"commands":\
                 [{"db":0,"keys":["a:2"],"args":["SET","a:2",{"base64":"AP8="}]}]}
                 """.formatted(Files.readString(file).strip()), changes.replaceFirst(":[0-9]{13},", ":0,"));
         assertEquals("", CommandRun.of(command).exited(0).out());
@@ -133,11 +133,11 @@ class ChangesToolIT {
         Node other = testbed.add(Program.IN_PROCESS).startAsReplicaOf(node);
         node.text("RPUSH", "list", "snapshot");
         NodeGroup.of(node, other).awaitInSync(1);
+        awaitBaseBackup(node); // The archive keeps no WAL from before its first base backup.
         Mirror mirror = new Mirror(testbed);
         mirror.catchUp(node);
         node.text("EVAL", "redis.call('SELECT', 1) redis.call('INCR', 'n') return redis.call('INCR', 'n')", 0);
         NodeGroup.of(node, other).awaitInSync(1);
-        awaitBaseBackup(node);
 
         other.promote();
         node.text("RPUSH", "list", "discarded");
@@ -207,6 +207,31 @@ class ChangesToolIT {
         second.text("RPUSH", "list", "third");
         mirror.catchUp(second);
         mirror.verify(second);
+    }
+
+    /** The renamed command stands for a member of an earlier release. */
+    @Test
+    void readsThroughThePrimaryPortAndSkipsAMemberWithoutTheCommand() throws IOException {
+        NodeGroup nodes =
+                testbed.add(3, Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, "--shutdown-timeout", "0"));
+        Node old = nodes.get(2).with("--rename-command", "CHANGES", "");
+        Node relay = nodes.get(1).withGroupPorts();
+        Node primary = StandaloneGroup.create(nodes.start()).awaitHealthy();
+        String start = Page.present(primary);
+        primary.text("SET", "key", 1);
+        try (RespClient client = new RespClient(relay.primaryPort())) {
+            assertEquals(
+                    List.of("0 [key] [SET, key, 1]"),
+                    Page.of(client.call(Page.request(start, "BLOCK", 0))).texts());
+        }
+        CommandRun run = CommandRun.of("changes", "-p", old.port(), "--snapshot", "--no-follow")
+                .exited(0);
+        assertTrue(run.messages().contains("unknown command"), run.messages());
+        assertTrue(run.out().contains("[\"SET\",\"key\",\"1\"]"), run.out());
+
+        Node alone = testbed.add(Program.IN_PROCESS, "--rename-command", "CHANGES", "")
+                .start();
+        CommandRun.of("changes", "-p", alone.port()).exited(1).assertOneLine("unknown command");
     }
 
     private static long offset(String position) {

@@ -57,6 +57,7 @@ final class ChangeCursor {
     private long offset;
     private int db;
     private boolean isInRecord;
+    private boolean isRecordVerified;
     private boolean isInTransaction;
     private boolean isOfForeignKeys;
     private boolean isCommitDue;
@@ -66,7 +67,8 @@ final class ChangeCursor {
     private boolean mayChangeAnyKey;
 
     /**
-     * @param records is before the record that contains the position
+     * @param records is before the record that contains the position. For a position within a transaction the caller
+     *     verifies that record, because doing so here for each part would take quadratic time.
      * @param end the end of a transaction, up to which the records exist
      */
     ChangeCursor(RecordCursor records, Position from, long end) {
@@ -76,6 +78,7 @@ final class ChangeCursor {
         this.offset = from.offset();
         this.db = from.db();
         this.isInTransaction = from.isInTransaction();
+        this.isRecordVerified = from.isInTransaction();
     }
 
     Step next() throws IOException {
@@ -103,10 +106,10 @@ final class ChangeCursor {
     private boolean nextCommand() throws IOException {
         while (offset < end) {
             if (!isInRecord) {
-                // A large transaction was verified for its first part. Repeating that would take quadratic time.
-                if (!records.next() || !(isInTransaction || records.verify())) {
+                if (!records.next() || !(isRecordVerified || records.verify())) {
                     throw new IOException("the WAL has no record at offset " + offset);
                 }
+                isRecordVerified = false;
                 command.begin(offset, db);
             }
             isInRecord = command.next();

@@ -147,7 +147,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         }
         return Reply.array(List.of(
                 Reply.bulk(next.encode()),
-                Reply.integer(now.lag(next)),
+                Reply.integer(now.lag(next, batch != null)),
                 Reply.array(transactions.stream().map(ClientRead::reply).toList())));
     }
 
@@ -158,6 +158,9 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     private ChangeBatch read(CommittedWal now, History history, Position from, HeapAccount heap) throws IOException {
         if (from.offset() >= now.end()) {
             return new ChangeBatch(from, List.of());
+        }
+        if (from.isInTransaction()) { // The first part may have come from another node, or from before a restart.
+            now.wal().verifySegment(from.offset());
         }
         ChangeReader reader = new ChangeReader(
                 request.filter(), request.count(), HeapLimit.CHANGES_PART.bytes(), bytes -> reserve(heap, bytes));

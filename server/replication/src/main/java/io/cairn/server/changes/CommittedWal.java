@@ -72,9 +72,13 @@ record CommittedWal(
                 && isCurrent == other.isCurrent;
     }
 
-    /** The committed bytes after a position. While that is unknown, all bytes count. */
-    long lag(Position position) {
-        return Math.max(0, (end < start ? wal.end() : end) - position.offset());
+    /**
+     * The committed bytes after a position. While that is unknown, all bytes count. The lag is 0 only at the end of the
+     * feed, and therefore at least 1 for a position that is ahead, within a transaction, or not admitted yet.
+     */
+    long lag(Position position, boolean isAdmitted) {
+        boolean isAtEnd = isAdmitted && position.offset() == end && !position.isInTransaction();
+        return isAtEnd ? 0 : Math.max(1, (end < start ? wal.end() : end) - position.offset());
     }
 
     /**

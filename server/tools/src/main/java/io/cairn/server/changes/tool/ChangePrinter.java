@@ -39,10 +39,11 @@ final class ChangePrinter {
         this.out = out;
     }
 
-    void transaction(ChangeBatch.Transaction transaction) throws IOException {
+    void transaction(ChangeBatch.Transaction transaction, boolean isFirst) throws IOException {
         begin("transaction");
         json.writeStringProperty("position", transaction.position().toString());
         json.writeNumberProperty("unix_ms", transaction.millis());
+        json.writeBooleanProperty("first", isFirst);
         json.writeBooleanProperty("last", transaction.isLast());
         commands(transaction.commands());
         end();

@@ -100,6 +100,7 @@ public final class ChangesCommand implements Callable<Integer> {
     private ServerAddress server = new ServerAddress();
 
     private @Nullable Position recorded;
+    private boolean isInTransaction; // whether the next transaction that is printed continues an earlier part
 
     public ChangesCommand(Console console) {
         this.console = console;
@@ -155,8 +156,7 @@ public final class ChangesCommand implements Callable<Integer> {
         if (given != null) {
             first = new ChangeBatch(given, List.of());
         } else if (startsWithSnapshot) {
-            nodes.call(session -> FeedReply.read(session, "$", options(false))); // fails early without a feed
-            first = new ChangeBatch(nodes.call(session -> FeedSnapshot.print(session, filter(), printer)), List.of());
+            first = new ChangeBatch(nodes.call(this::printSnapshot), List.of());
             nodes.close();
         } else {
             first = nodes.call(session -> FeedReply.read(session, from == null ? "$" : from, options(false)))
@@ -164,6 +164,12 @@ public final class ChangesCommand implements Callable<Integer> {
         }
         print(first);
         return first.next();
+    }
+
+    /** A node that has no feed refuses the first request. Its snapshot could contain uncommitted writes. */
+    private Position printSnapshot(ServerSession session) throws IOException {
+        FeedReply.read(session, "$", options(false));
+        return FeedSnapshot.print(session, filter(), printer);
     }
 
     private void follow(FeedNodes nodes, Position start, @Nullable Archive gaps)
@@ -263,10 +269,12 @@ public final class ChangesCommand implements Callable<Integer> {
 
     private void print(ChangeBatch batch) throws IOException {
         for (ChangeBatch.Transaction transaction : batch.transactions()) {
-            printer.transaction(transaction);
+            printer.transaction(transaction, !isInTransaction);
+            isInTransaction = !transaction.isLast();
         }
         printer.flush();
         Position next = batch.next();
+        isInTransaction = next.isInTransaction();
         if (positionFile != null && !next.isInTransaction() && !next.equals(recorded)) {
             new StateFile(positionFile.toAbsolutePath()).write(next + "\n");
             recorded = next;
