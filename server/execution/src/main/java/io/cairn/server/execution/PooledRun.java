@@ -213,7 +213,10 @@ final class PooledRun implements Recipient {
         } else if (worker.requirements().isExec(request.entry())) {
             int databases = worker.batch().context().keyspace().state().databases();
             RequestLoader.loadTransaction(
-                    prefetcher, DryRuns.of(session.db(), session.transaction(), databases), request);
+                    prefetcher,
+                    DryRuns.of(session.db(), session.transaction(), databases),
+                    request,
+                    worker.requirements().isExclusive(session, request.entry()));
             isComplete = true;
         } else {
             DryRun run = DryRuns.of(request.entry(), session.db(), request.args());

@@ -103,12 +103,22 @@ final class RequestLoader {
 
     private List<WantedKey> declare(Request request) {
         return declare(
-                keys, request.entry(), db, request.args(), request.waited().disk());
+                keys,
+                request.entry(),
+                db,
+                request.args(),
+                true,
+                request.waited().disk());
     }
 
     /** A write such as RENAME needs the values of only some of its keys, and is left to its dry run. */
     private static List<WantedKey> declare(
-            DeclaredKeys into, CommandTable.Entry entry, int selected, byte[][] args, DiskWait owner) {
+            DeclaredKeys into,
+            CommandTable.Entry entry,
+            int selected,
+            byte[][] args,
+            boolean mayUseHeadTable,
+            DiskWait owner) {
         Command command = entry.command();
         boolean needsValues = !command.headsOnly().test(args);
         boolean areKnown = entry.onlyKey() > 0
@@ -117,23 +127,29 @@ final class RequestLoader {
                         && (!needsValues || command.is(Flag.READONLY)));
         List<WantedKey> own = new ArrayList<>(1);
         if (areKnown && DryRuns.accessesOnlyKeys(entry) && Switch.DECLARED_KEYS.isOn()) {
-            boolean overwrites = command.overwrites().test(args);
+            boolean overwrites = mayUseHeadTable && command.overwrites().test(args);
             command.eachKey(
                     selected, args, (name, ofDb) -> own.add(into.add(ofDb, name, needsValues, overwrites, owner)));
         }
         return own;
     }
 
-    /** Loads the rows of the commands that a session has queued, and charges them to its EXEC. */
-    static void loadTransaction(RowPrefetcher prefetcher, List<DryRuns.Nested> commands, Request exec) {
+    /**
+     * Loads the rows of the commands that a session has queued, and charges them to its EXEC.
+     *
+     * @param isExclusive whether it will block all other clients, and need the real heads of the keys that it overwrites
+     */
+    static void loadTransaction(
+            RowPrefetcher prefetcher, List<DryRuns.Nested> commands, Request exec, boolean isExclusive) {
         List<DiskWait> waits = commands.stream().map(each -> new DiskWait()).toList();
-        for (int i = 0; i < commands.size() && prefetcher.hasPointReader(); ) {
+        for (int i = 0; i < commands.size() && (isExclusive || prefetcher.hasPointReader()); ) {
             DeclaredKeys some = prefetcher.declaredKeys();
             for (; i < commands.size() && some.coldCount() < MAX_POINT_KEYS; i++) {
                 DryRuns.Nested command = commands.get(i);
-                declare(some, command.entry(), command.db(), command.args(), waits.get(i));
+                declare(some, command.entry(), command.db(), command.args(), !isExclusive, waits.get(i));
             }
             some.loadInBatch();
+            some.loadInParallel();
         }
         prefetcher.loadAll(commands.stream().map(DryRuns.Nested::run).toList(), waits);
         for (int i = 0; i < commands.size(); i++) {
