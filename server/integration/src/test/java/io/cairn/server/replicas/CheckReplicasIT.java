@@ -613,7 +613,9 @@ class CheckReplicasIT {
                 () -> CommandRun.of("log", data, "--command", "PING").out().matches("(?s).*PING \"[0-9]+\".*"));
         List<String> lines = CommandRun.of("log", data).exited(0).out().lines().toList();
         assertEquals(2, lines.size(), lines::toString);
-        assertTrue(lines.get(1).matches(".* PING \"cairn:check [0-9a-f-]+\""), lines::toString);
+        String check = ".* PING \"cairn:check [0-9a-f-]+\"";
+        // The committed offset that was awaited may have been logged before the check.
+        assertTrue(lines.get(1).matches(check + "( \\(not known to be committed\\))?"), lines::toString);
     }
 
     @Test
