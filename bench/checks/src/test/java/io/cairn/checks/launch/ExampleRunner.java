@@ -74,7 +74,7 @@ final class ExampleRunner implements AutoCloseable {
     private static final Pattern CONNECTING_TOOL = Pattern.compile(
             "(bin/)?cairn[- ](status|changes|rebalance|backup (?!list|show|verify|prune|restore|follow|export(?!.*--to-server))).*");
     private static final Pattern HOST = Pattern.compile(
-            "\\b\\d+(\\.\\d+){3}\\b|(?<=-h |follow |replicaof |replicaof \")(?!no one)[\\w.-]+|\\b[\\w.-]+\\.example\\b");
+            "\\b\\d+(\\.\\d+){3}\\b|(?<=-h | follow |replicaof |replicaof \")(?!no one)[\\w.-]+|\\b[\\w.-]+\\.example\\b");
     private static final Pattern PORT = Pattern.compile("(?<=-p |\\bport |127\\.0\\.0\\.1[: ])[1-9]\\d+\\b(?!\\.)");
     private static final Pattern ABSOLUTE_PATH = Pattern.compile("(?<=[\\s=<>'\"\\[])/(?!dev/null|b>)");
 

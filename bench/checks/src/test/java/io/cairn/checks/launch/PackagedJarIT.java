@@ -350,7 +350,9 @@ class PackagedJarIT {
                 .toList();
         assertTrue(links.containsAll(List.of("chart.js", "page.js", "page.css", "metrics")), links.toString());
         for (String link : links) {
-            assertFalse(get(link).isEmpty(), link);
+            if (!link.equals("login")) { // It asks for a password.
+                assertFalse(get(link).isEmpty(), link);
+            }
         }
         assertTrue(get("metrics").contains("\nredis_up 1\n"));
     }
