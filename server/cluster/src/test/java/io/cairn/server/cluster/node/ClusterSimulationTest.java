@@ -18,6 +18,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -232,6 +233,28 @@ class ClusterSimulationTest {
             world.run(1_000, () -> {});
             assertTrue(isPrimary(replica), "node " + successor + " has taken over");
         }
+        world.requireWell();
+    }
+
+    /** The first candidate stalls before it has counted its votes, so the voters do not know yet that it has won. */
+    @Seeded(runs = 5)
+    void aSecondCandidateGetsNoVotesWhileTheFirstCanStillWin(long seed) {
+        SimulatedWorld world = faultFreeCluster(seed, 3, 9);
+        SimulatedNode first = world.nodes.get(3);
+        SimulatedNode second = world.nodes.get(6);
+        long epoch = first.machine().nodes().currentEpoch();
+        BooleanSupplier hasVote =
+                () -> world.nodes.stream().anyMatch(node -> node.machine().nodes().lastVoteEpoch > epoch);
+        assertNull(SimulatedWorld.run(first, operator -> operator.failover(Failover.FORCE)));
+        for (int millis = 0; millis < 1_000 && !hasVote.getAsBoolean(); millis++) {
+            world.run(1, () -> {});
+        }
+        assertTrue(hasVote.getAsBoolean() && !isPrimary(first), "the votes are in transit");
+        first.stop(700); // A longer stall would make the voters close the connections that carry their votes.
+        world.run(350, () -> {}); // All nodes get the request, so the second candidate asks in a higher epoch.
+        assertNull(SimulatedWorld.run(second, operator -> operator.failover(Failover.FORCE)));
+        world.run(10_000, () -> assertFalse(isPrimary(second), "the second candidate has won too"));
+        assertTrue(isPrimary(first), "the first candidate has taken over");
         world.requireWell();
     }
 
