@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
  * slots without keys that is too long to be a matter of chance.
  *
  * <p>The slots of similar names are not random, because CRC16 is linear, and leave long ranges empty at regular distances. A
- * range therefore counts only if it is much longer than all of those between two keys of the same file.
+ * range therefore counts only if it is much longer than nearly all of those between two keys of the same file.
  *
  * <p><i>Confined to the loading thread.</i>
  */
@@ -26,6 +26,9 @@ final class ShardCoverage {
 
     /** A missing shard leaves a range that is more than this many times as long as those within a file. */
     private static final int GAP_FACTOR = 4;
+
+    /** This many of the longest ranges within files are ignored, because after a resharding they can be a missing shard's. */
+    private static final int IGNORED_GAPS = 16;
 
     /** For each slot, the first file that has a key in it. */
     private final int[] files = new int[KeySlot.COUNT];
@@ -49,18 +52,19 @@ final class ShardCoverage {
         int[] gapsWithinFiles = IntStream.range(1, used.length)
                 .filter(i -> files[used[i - 1]] == files[used[i]])
                 .map(i -> used[i] - used[i - 1] - 1)
+                .sorted()
                 .toArray();
         int borders = used.length - 1 - gapsWithinFiles.length;
         // One file may be any shard, and files whose slots alternate are not shards at all.
         if (used.length < MIN_SLOTS_WITH_KEYS || borders == 0 || borders > used.length / MIN_SLOTS_PER_RANGE) {
             return new BitSet();
         }
-        int longestWithinFile = Arrays.stream(gapsWithinFiles).max().orElseThrow();
+        int naturalGap = gapsWithinFiles[gapsWithinFiles.length - 1 - IGNORED_GAPS];
         BitSet longGaps = new BitSet();
         for (int i = 0; i <= used.length; i++) {
             int from = i == 0 ? 0 : used[i - 1] + 1;
             int end = i == used.length ? files.length : used[i];
-            longGaps.set(from, end, end - from > GAP_FACTOR * longestWithinFile);
+            longGaps.set(from, end, end - from > GAP_FACTOR * naturalGap);
         }
         return SlotRanges.improbableGaps(longGaps, used.length);
     }

@@ -8,6 +8,8 @@ import io.cairn.engine.keyspace.KeySlot;
 import java.util.BitSet;
 import java.util.Locale;
 import java.util.function.IntBinaryOperator;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -65,6 +67,22 @@ class ShardCoverageTest {
             int width = KeySlot.COUNT / shards;
             assertTrue(missing.get((2 * absent + 1) * KeySlot.COUNT / (2 * shards)), "the middle of shard " + absent);
             assertTrue(missing.cardinality() < 2 * width, missing.cardinality() + " slots");
+        }
+    }
+
+    /** A fourth shard has got the first quarter of the slots of each other one, so it encloses two of them. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2, 3})
+    void findsEachMissingShardAfterAResharding(int absent) {
+        IntUnaryOperator owner = slot -> shard(slot, 12) % 4 == 0 ? 3 : shard(slot, 3);
+        for (int keys : new int[] {10_000, 300_000}) {
+            assertEquals(new BitSet(), missing("key:%d", keys, (_, slot) -> owner.applyAsInt(slot)));
+            BitSet missing = missing(
+                    "key:%d", keys, (_, slot) -> owner.applyAsInt(slot) == absent ? ABSENT : owner.applyAsInt(slot));
+            assertTrue(
+                    IntStream.range(0, KeySlot.COUNT)
+                            .allMatch(slot -> owner.applyAsInt(slot) != absent || missing.get(slot)),
+                    keys + " keys");
         }
     }
 
