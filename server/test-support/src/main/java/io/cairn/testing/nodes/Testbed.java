@@ -2,6 +2,8 @@ package io.cairn.testing.nodes;
 
 import io.cairn.testing.Latin1;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -157,7 +159,7 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
             if (failure != null) {
                 String test = context.getRequiredTestClass().getSimpleName() + "."
                         + context.getRequiredTestMethod().getName();
-                failure.addSuppressed(new AssertionError(keepLogs(test)));
+                failure.addSuppressed(new AssertionError(keepLogs(test, failure)));
             } else {
                 deleteFiles();
             }
@@ -172,9 +174,12 @@ public final class Testbed implements BeforeEachCallback, AfterEachCallback {
         }
     }
 
-    /** Returns the text for the failure. */
-    private String keepLogs(String test) throws IOException {
+    /** Returns the text for the failure. It also saves the failure, which JUnit reports only after all seeds of a long run. */
+    private String keepLogs(String test, Throwable failure) throws IOException {
         Path kept = Files.createTempDirectory(Files.createDirectories(reports), test + "-");
+        try (PrintStream trace = new PrintStream(kept.resolve("failure.txt").toFile(), StandardCharsets.UTF_8)) {
+            failure.printStackTrace(trace);
+        }
         StringBuilder text =
                 new StringBuilder("the logs of the nodes are in " + kept + "\ntheir data is in " + directory());
         for (Node node : nodes) {
