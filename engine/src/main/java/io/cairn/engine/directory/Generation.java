@@ -47,6 +47,8 @@ import org.slf4j.LoggerFactory;
 public final class Generation implements Closeable {
     private static final Logger LOG = LoggerFactory.getLogger(Generation.class);
     private static final String SALVAGE = ", or copy the keys of the last flush with cairn salvage DIR NEW";
+    private static final String IN_MEMORY =
+            "start with engine memory. To change the engine, fill an empty directory from an RDB file or from another node";
 
     private final String name;
     private final Keyspace keyspace;
@@ -350,13 +352,19 @@ public final class Generation implements Closeable {
         ExaminedWal wal = examineLog(data, options, name, state.offset());
         WalIdentity log = wal.identity();
         String rowsId = state.identity().id();
-        if (!continues(wal, state, rows.equals(data.image(name)))) {
-            throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
-                    + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
-                    + state.offset()
-                    + "): restore the matching WAL, or move " + data.root()
-                    + " away and resynchronize from another node" + SALVAGE);
+        boolean isImage = rows.equals(data.image(name));
+        if (continues(wal, state, isImage)) {
+            return;
         }
+        String remedy = "restore the matching WAL, or move " + data.root() + " away and resynchronize from another node"
+                + SALVAGE;
+        Path other = isImage ? data.store(name) : data.image(name);
+        if (Files.exists(other)) { // The WAL has continued without these rows since a change of the engine.
+            remedy = other + " is probably newer, so " + (isImage ? "start with engine rocksdb once" : IN_MEMORY);
+        }
+        throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
+                + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
+                + state.offset() + "): " + remedy);
     }
 
     /** Validates the WAL read-only. Everything after {@code neededFrom} must be intact. */
@@ -375,8 +383,7 @@ public final class Generation implements Closeable {
         takeRenewedLog(data, name);
         if (!options.memory() && Files.notExists(data.store(name)) && Files.exists(data.image(name))) {
             throw new IOException(data.root() + " has the data of engine memory, and " + data.store(name)
-                    + " is missing: start with engine memory. To change the engine, fill an empty directory from an"
-                    + " RDB file or from another node");
+                    + " is missing: " + IN_MEMORY);
         }
         requirePart(data, options.memory() ? data.image(name) : data.store(name));
         requirePart(data, data.wal(name));

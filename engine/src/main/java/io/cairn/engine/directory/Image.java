@@ -125,6 +125,15 @@ public final class Image implements Closeable {
         }
     }
 
+    /** Durably deletes the image in a generation's directory, if it has one. */
+    public static void delete(Path directory) throws IOException {
+        Path file = directory.resolve(FILE);
+        Files.deleteIfExists(ImageParity.of(file));
+        if (Files.deleteIfExists(file)) {
+            LocalFiles.sync(directory);
+        }
+    }
+
     /** Waits for a write that is in progress. */
     synchronized void awaitWrite() {
         // Acquiring the monitor means that the writer has finished.

@@ -34,7 +34,9 @@ public final class OtherCopies {
                 kept.add(directory);
             }
         }
-        kept.addAll(entries(data.generation(generation), isInMemory ? "{store,rollback,hints}" : "image"));
+        if (isInMemory) {
+            kept.addAll(entries(data.generation(generation), "{store,rollback,hints}"));
+        }
         // A node that has diverged may have skipped deletions, and the recorded error can quote arguments.
         kept.addAll(entries(data.generation(generation), Divergence.FILE));
         return kept;

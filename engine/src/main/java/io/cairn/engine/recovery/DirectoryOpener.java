@@ -3,6 +3,7 @@ package io.cairn.engine.recovery;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.directory.Generation;
+import io.cairn.engine.directory.Image;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.AppliedBound;
@@ -32,7 +33,9 @@ import org.slf4j.LoggerFactory;
  *   <li>Verify the WAL records after the applied offset, then replay them.
  * </ol>
  *
- * <p>With the memory engine, the row store is loaded from its {@link io.cairn.engine.directory.Image}.
+ * <p>With the memory engine, the row store is loaded from its {@link Image}, which is first created from the RocksDB
+ * store if there is only that. The store remains, and is usable for as long as it matches the WAL. A return to it deletes
+ * the image, which would otherwise outlive its WAL or keep writes that the WAL later discards.
  *
  * <p><i>Confined to the opening thread.</i>
  */
@@ -92,6 +95,9 @@ public final class DirectoryOpener {
             generation = inSlots(generation);
             context.keyspace(generation.keyspace());
             data.deleteLeftovers(generation.name());
+            if (!options.memory()) {
+                Image.delete(data.generation(generation.name()));
+            }
             data.upgradeCurrent();
             LOG.info(
                     "recovery completed generation={} id={} offset={} replayed_bytes={} lag_bytes={} millis={}",

@@ -49,10 +49,14 @@ class ImageTest {
     private Path directory;
 
     private EngineOptions options() {
-        EngineOptions defaults = EngineOptions.defaults(data()).inMemory(true);
+        return options(true);
+    }
+
+    private EngineOptions options(boolean isInMemory) {
+        EngineOptions defaults = EngineOptions.defaults(data()).inMemory(isInMemory);
         return new EngineOptions(
                 data(),
-                true,
+                isInMemory,
                 true,
                 16,
                 WalOptions.defaults().withSegmentBytes(500).withRetention(1000, 0),
@@ -70,6 +74,10 @@ class ImageTest {
 
     private Engine open() throws IOException {
         return open(SnapshotSource.NONE);
+    }
+
+    private Engine openOnDisk() throws IOException {
+        return Engine.open(options(false), commands);
     }
 
     private Engine open(SnapshotSource seed) throws IOException {
@@ -111,6 +119,61 @@ class ImageTest {
         IOException refusal =
                 assertThrows(IOException.class, () -> Engine.open(EngineOptions.defaults(data()), commands));
         assertTrue(refusal.getMessage().contains("start with engine memory"), refusal.getMessage());
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+        }
+    }
+
+    /** The second start in memory must not use the image of the first, whose WAL is gone. */
+    @Test
+    void theEngineCanChangeRepeatedly() throws IOException {
+        openOnDisk().close();
+        for (String round : List.of("1", "2")) {
+            try (Engine engine = open()) {
+                write(engine, "in memory", round);
+            }
+            try (Engine engine = openOnDisk()) {
+                assertEquals(round, read(engine, "in memory"));
+                fill(engine);
+                write(engine, "on disk", round);
+            }
+        }
+        try (Engine engine = open()) {
+            assertEquals("2", read(engine, "in memory"));
+            assertEquals("2", read(engine, "on disk"));
+            assertEquals(102, engine.keyspace().state().keys(0));
+        }
+    }
+
+    @Test
+    void aStoreThatTheWalHasLeftBehindIsRefusedWithTheEngineOfTheData() throws IOException {
+        openOnDisk().close();
+        try (Engine engine = open()) {
+            write(engine, "precious", "1");
+            fill(engine);
+        }
+        IOException refusal = assertThrows(IOException.class, this::openOnDisk);
+        assertTrue(refusal.getMessage().contains("start with engine memory"), refusal.getMessage());
+        try (Engine engine = open()) {
+            assertEquals("1", read(engine, "precious"));
+        }
+    }
+
+    /** Release 1.5 keeps the image when it returns to the default engine. */
+    @Test
+    void anImageThatTheWalHasLeftBehindIsRefusedWithTheEngineOfTheData() throws IOException {
+        openOnDisk().close();
+        open().close();
+        Path image = data().resolve("gen-000001").resolve("image");
+        byte[] outdated = Files.readAllBytes(image);
+        try (Engine engine = openOnDisk()) {
+            write(engine, "precious", "1");
+            fill(engine);
+        }
+        Files.write(image, outdated);
+        IOException refusal = assertThrows(IOException.class, this::open);
+        assertTrue(refusal.getMessage().contains("start with engine rocksdb"), refusal.getMessage());
+        openOnDisk().close();
         try (Engine engine = open()) {
             assertEquals("1", read(engine, "precious"));
         }

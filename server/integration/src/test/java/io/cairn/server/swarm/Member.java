@@ -3,10 +3,12 @@ package io.cairn.server.swarm;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.directory.DataDirectory;
+import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.directory.Generation;
 import io.cairn.engine.keyspace.Mechanism;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.cli.Cairn;
-import io.cairn.testing.Latin1;
 import io.cairn.testing.Processes;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -20,18 +22,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A node of the swarm with its archive. Each of its starts has a new {@link NodeDraw}. */
 final class Member {
     private static final @Nullable String JAR = System.getProperty("cairn.swarm.jar");
-
-    private static final Pattern GENERATION = Pattern.compile("gen-\\d+");
 
     final Node node;
     final Controls controls;
@@ -106,11 +105,24 @@ final class Member {
         node.program(program.withOptions(options.toArray(String[]::new))).start(directives.toArray(String[]::new));
     }
 
-    /** The in-memory engine opens the data of the default engine, but not the other way round. */
+    /** The in-memory engine opens the data of the default engine. The way back needs a store that still matches the WAL. */
     private boolean hasOnlyImage() throws IOException {
-        Path current = node.directory().resolve("CURRENT");
-        Matcher generation = GENERATION.matcher(Files.exists(current) ? Latin1.text(Files.readAllBytes(current)) : "");
-        return generation.find() && !Files.exists(node.directory().resolve(generation.group() + "/store"));
+        if (Files.notExists(node.directory().resolve("CURRENT"))) {
+            return false;
+        }
+        try (DataDirectory data = Objects.requireNonNull(DataDirectory.openReadOnly(node.directory()))) {
+            String generation = Objects.requireNonNull(data.current()).generation();
+            if (Files.notExists(data.image(generation)) || Files.notExists(data.store(generation))) {
+                return Files.exists(data.image(generation));
+            }
+            try {
+                Generation.examine(data, EngineOptions.defaults(node.directory()), generation);
+                return false;
+            } catch (IOException e) {
+                assertTrue(e.toString().contains("start with engine memory"), e::toString);
+                return true;
+            }
+        }
     }
 
     private List<String> options(NodeDraw draw) {
