@@ -12,7 +12,7 @@ import java.util.BitSet;
  *
  * <pre>
  *   calls := ( string | longString | module | begin ( element | pair | scored | part )* end
- *            | beginTimedHash timedPair* end | library | index | arriving | accessed )*
+ *            | beginTimedHash timedPair* end | library | index | arriving | missingEntry | accessed )*
  * </pre>
  *
  * <p>Exactly {@code count} elements are sent between {@code begin} and {@code end}: {@code element} for lists (head
@@ -101,6 +101,17 @@ public interface EntrySink {
      * @param move the name of the slot migration
      */
     default void arriving(String move, BitSet slots) throws IOException {}
+
+    /** Whether a stored stream is preceded by {@link #missingEntry}, which takes a read for each pending entry. */
+    default boolean wantsMissingEntries() {
+        return false;
+    }
+
+    /**
+     * Receives, before a stream begins, an ID that is pending or a producer's message although the stream may lack that entry.
+     * The IDs have no order, and can repeat. A sink may ignore this call.
+     */
+    default void missingEntry(int db, byte[] key, StreamId id) throws IOException {}
 
     /** Receives the access statistics of the key that was sent last, between keys. A sink may ignore this call. */
     default void accessed(int db, byte[] key, long expireAtMillis, KeyAccess access) throws IOException {}

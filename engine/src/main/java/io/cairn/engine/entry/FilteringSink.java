@@ -5,7 +5,8 @@ import java.io.InputStream;
 import java.util.BitSet;
 
 /**
- * Passes on the keys that a subclass accepts, and all libraries, indexes and slot imports. Access statistics are dropped.
+ * Passes on the keys that a subclass accepts, and all libraries, indexes and slot imports. Access statistics and missing
+ * entries are dropped.
  *
  * <p><i>Confined to the calling thread.</i>
  */

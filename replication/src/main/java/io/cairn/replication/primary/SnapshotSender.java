@@ -54,6 +54,7 @@ final class SnapshotSender {
     private final RdbWriteOptions options;
     private final ReplicaHello.Contents contents;
     private final boolean isToCairn;
+    private final boolean isToTool;
     private final SnapshotOutput output;
     private final @Nullable ChunkPlan plan;
     private final ChunkPosition start;
@@ -84,6 +85,7 @@ final class SnapshotSender {
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
         this.contents = hello.contents();
         this.isToCairn = hello.isCairn();
+        this.isToTool = isToCairn && hello.rdbOnly();
         this.output = output;
         this.start = start;
         this.keys = new CheckpointKeys(checkpoint, true);
@@ -211,6 +213,9 @@ final class SnapshotSender {
                 },
                 options);
         plain = writer;
+        if (isToTool) {
+            writer.announceMissingEntries();
+        }
         writer.header(header);
         if (contents != ReplicaHello.Contents.NOTHING) {
             checkpoint.drainLibraries(writer);

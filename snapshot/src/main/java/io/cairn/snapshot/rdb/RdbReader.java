@@ -6,6 +6,7 @@ import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.entry.KeyAccess;
 import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.KeyText;
@@ -263,6 +264,10 @@ public final class RdbReader {
     }
 
     private void aux(EntrySink sink, RdbEvents events, String name, byte[] value) throws IOException {
+        if (name.equals(RdbWriter.MISSING_ENTRY)) {
+            missingEntry(sink, value);
+            return;
+        }
         if (name.equals(RdbWriter.ARRIVING)) {
             String text = new String(value, StandardCharsets.ISO_8859_1);
             int colon = text.lastIndexOf(':');
@@ -277,6 +282,15 @@ public final class RdbReader {
             }
         }
         events.aux(name, value);
+    }
+
+    private void missingEntry(EntrySink sink, byte[] value) throws IOException {
+        if (value.length < RdbWriter.MISSING_ENTRY_BYTES) {
+            throw source.corrupt(RdbWriter.MISSING_ENTRY + " has only " + value.length + " bytes");
+        }
+        ByteBuffer fields = ByteBuffer.wrap(value);
+        byte[] key = Arrays.copyOfRange(value, RdbWriter.MISSING_ENTRY_BYTES, value.length);
+        sink.missingEntry(fields.getInt(), key, new StreamId(fields.getLong(), fields.getLong()));
     }
 
     private void index(EntrySink sink, IndexDefinition index) throws IOException {

@@ -61,6 +61,11 @@ public final class RdbWriter implements EntrySink {
     /** The auxiliary field, understood only by Cairn, with one {@link IndexDefinition}. */
     static final String INDEX = "cairn-search-index";
 
+    /** The auxiliary field with one {@link #missingEntry} of the next key: {@code db:u32 millis:u64 sequence:u64 key}. */
+    static final String MISSING_ENTRY = "cairn-missing-entry";
+
+    static final int MISSING_ENTRY_BYTES = Integer.BYTES + 2 * Long.BYTES;
+
     private static final byte[] VALKEY_MAGIC = "VALKEY080".getBytes(StandardCharsets.ISO_8859_1);
 
     private static final VarHandle LONG_LE =
@@ -93,6 +98,7 @@ public final class RdbWriter implements EntrySink {
     private @Nullable ValueType open;
     private long missing;
     private boolean timed;
+    private boolean wantsMissingEntries;
     private long firstMillis;
     private long untimedHashes;
     private volatile boolean hasModuleValues;
@@ -379,6 +385,23 @@ public final class RdbWriter implements EntrySink {
         for (IndexDefinition index : indexes) {
             aux(INDEX, ByteText.of(index.encode()));
         }
+    }
+
+    /** Announces the missing entries of each stream, for a tool that turns the keys into commands as they arrive. */
+    public void announceMissingEntries() {
+        wantsMissingEntries = true;
+    }
+
+    @Override
+    public boolean wantsMissingEntries() {
+        return wantsMissingEntries;
+    }
+
+    @Override
+    public void missingEntry(int db, byte[] key, StreamId id) throws IOException {
+        ByteBuffer value = ByteBuffer.allocate(MISSING_ENTRY_BYTES + key.length);
+        value.putInt(db).putLong(id.millis()).putLong(id.sequence()).put(key);
+        aux(MISSING_ENTRY, ByteText.of(value.array()));
     }
 
     /** Writes index definitions as the search module of Redis does. A server without that module refuses them. */

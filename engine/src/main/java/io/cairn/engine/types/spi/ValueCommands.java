@@ -19,6 +19,9 @@ import java.util.UUID;
  * <p><i>Immutable.</i>
  */
 public final class ValueCommands {
+    /** The field and the value of a stream entry that exists only until other commands have referred to its ID. */
+    public static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
+
     /** Receives commands. */
     @FunctionalInterface
     public interface Output {

@@ -12,6 +12,7 @@ import io.cairn.engine.types.element.BatchElements;
 import io.cairn.engine.types.element.CanonicalInteger;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.spi.ValueChunks;
+import io.cairn.engine.types.spi.ValueCommands;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the batch's thread.</i>
  */
 final class StreamChunks extends ValueChunks {
-    private static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
-
     /** The kinds of rows that the transfer holds all at once. */
     private static final byte[] HELD_ROWS = {
         StreamRows.GROUP, StreamRows.CONSUMER, StreamRows.PRODUCER, StreamRows.ORDER, StreamRows.NACKED
@@ -284,7 +283,7 @@ final class StreamChunks extends ValueChunks {
 
     /** Adds a placeholder for a deleted entry, so that claims and producer messages can refer to it. */
     private void placeholder(Map<StreamId, List<byte[]>> entries, StreamId id) {
-        if (entries.putIfAbsent(id, PLACEHOLDER) == null && isInside(id)) {
+        if (entries.putIfAbsent(id, ValueCommands.PLACEHOLDER) == null && isInside(id)) {
             deleted.add(id.text());
         }
     }

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.Function;
 
 /**
  * Sends a stored stream to an entry sink, row by row.
@@ -37,10 +38,15 @@ final class StreamDrain {
 
     static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
         StreamPart.State state = StreamMeta.state(row);
-        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.STREAM, state.length());
         StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true);
         ProducerState producers = StreamMeta.producers(row);
         boolean hasProducers = !producers.equals(ProducerState.NONE);
+        if (sink.wantsMissingEntries() && (state.groups() > 0 || hasProducers)) {
+            drain.missingEntries(db, key, state, StreamRows.PENDING, cursor -> StreamRows.id(cursor.key()));
+            drain.missingEntries(
+                    db, key, state, StreamRows.ORDER, cursor -> messageId(ByteBuffer.wrap(cursor.value())));
+        }
+        sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.STREAM, state.length());
         if (state.groups() > 0) {
             drain.findNacked();
         }
@@ -68,6 +74,25 @@ final class StreamDrain {
             drain.producers(producers);
         }
         sink.end();
+    }
+
+    /** Announces the IDs in the rows of one kind that have no entry. Older RDB files do not record that one was deleted. */
+    private void missingEntries(
+            int db, byte[] key, StreamPart.State state, byte kind, Function<RowCursor, StreamId> idOf)
+            throws IOException {
+        try (RowCursor cursor = cursor(StreamRows.start(version, kind), StreamRows.end(version, kind))) {
+            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
+                StreamId id = idOf.apply(cursor);
+                boolean isTrimmed = state.length() == 0 || id.isBefore(state.firstId());
+                if (isTrimmed || view.get(Family.ROWS, StreamRows.entryKey(version, id), ReadMode.DISK) == null) {
+                    sink.missingEntry(db, key, id);
+                }
+            }
+        }
+    }
+
+    private static StreamId messageId(ByteBuffer row) {
+        return new StreamId(row.getLong(), row.getLong());
     }
 
     /** Finds the groups that have nacked entries, with one seek for each. */
@@ -209,7 +234,7 @@ final class StreamDrain {
         try (RowCursor cursor = cursor(scope, StreamRows.prefixEnd(scope))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 ByteBuffer row = ByteBuffer.wrap(cursor.value());
-                StreamId id = new StreamId(row.getLong(), row.getLong());
+                StreamId id = messageId(row);
                 byte[] message = new byte[row.remaining()];
                 row.get(message);
                 sink.part(new StreamPart.Message(message, id));

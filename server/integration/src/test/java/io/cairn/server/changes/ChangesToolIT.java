@@ -7,6 +7,7 @@ import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.Processes;
+import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
@@ -15,6 +16,7 @@ import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerProgram;
+import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.JavaCommand;
@@ -22,8 +24,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -94,7 +98,16 @@ class ChangesToolIT {
                         Stream.of("BF.MADD", "layers"), IntStream.range(0, 3000).boxed())
                 .toArray());
         Node copy = testbed.add(Program.IN_PROCESS).start();
-        String output = CommandRun.of("changes", "-p", node.port(), "--snapshot", "--no-follow")
+        copySnapshot(node, "*", copy);
+        for (String key : List.of("set", "zset", "list", "stream", "json", "packed", "sparse", "layers")) {
+            assertEquals(node.text("DUMP", key), copy.text("DUMP", key), key);
+        }
+        Object[] expiry = {"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b"};
+        assertEquals(node.text(expiry), copy.text(expiry));
+    }
+
+    private static void copySnapshot(Node source, String pattern, Node copy) throws IOException {
+        String output = CommandRun.of("changes", "-p", source.port(), "--snapshot", "--no-follow", "--match", pattern)
                 .exited(0)
                 .out();
         try (RespClient client = copy.connect()) {
@@ -104,11 +117,48 @@ class ChangesToolIT {
                 }
             }
         }
-        for (String key : List.of("set", "zset", "list", "stream", "json", "packed", "sparse", "layers")) {
-            assertEquals(node.text("DUMP", key), copy.text("DUMP", key), key);
+    }
+
+    /** The pattern omits half of the streams, whose missing entries must not be attributed to the others. */
+    @Seeded(runs = 1, longRuns = 10)
+    void aSnapshotKeepsTheReferencesToDeletedStreamEntries(long seed) throws IOException {
+        Random random = new Random(seed);
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        try (RespClient client = node.connect()) {
+            for (int i = 0; i < 200; i++) {
+                fillStream(client, "s" + i, random);
+            }
         }
-        Object[] expiry = {"HPEXPIRETIME", "hash", "FIELDS", 2, "a", "b"};
-        assertEquals(node.text(expiry), copy.text(expiry));
+        for (Program program : List.of(Program.IN_PROCESS, Program.peer(PeerServer.REDIS_8_6))) {
+            Node copy = testbed.add(program).start();
+            copySnapshot(node, "*[02468]", copy);
+            for (int i = 0; i < 200; i += 2) {
+                assertEquals(describeStream(node, "s" + i), describeStream(copy, "s" + i), "s" + i + " on " + copy);
+            }
+        }
+    }
+
+    private static void fillStream(RespClient client, String key, Random random) throws IOException {
+        List<String> ids = new ArrayList<>(List.of(client.text("XADD", key, "*", "field", "first")));
+        client.succeed("XGROUP", "CREATE", key, "g0", 0);
+        client.succeed("XGROUP", "CREATE", key, "g1", 0);
+        for (int step = random.nextInt(25); step > 0; step--) {
+            String group = "g" + random.nextInt(2);
+            String id = ids.get(random.nextInt(ids.size()));
+            switch (random.nextInt(8)) {
+                case 0, 1 -> ids.add(client.text("XADD", key, "*", "field", step));
+                case 2 -> ids.add(client.text("XADD", key, "IDMP", "producer", step, "*", "field", step));
+                case 3, 4 -> client.call("XREADGROUP", "GROUP", group, "c" + step % 2, "STREAMS", key, ">");
+                case 5 -> client.succeed("XDEL", key, id);
+                case 6 -> client.succeed("XTRIM", key, "MAXLEN", random.nextInt(5));
+                default -> client.succeed("XACK", key, group, id);
+            }
+        }
+    }
+
+    private static String describeStream(Node node, String key) throws IOException {
+        return node.text("XINFO", "STREAM", key, "FULL", "COUNT", 0)
+                .replaceAll("(seen-time|active-time|radix-tree-\\w+), -?\\d+", "");
     }
 
     @Test

@@ -213,6 +213,23 @@ final class ServerLoadIT {
         }
     }
 
+    /** Its pending entries alone exceed the size of one request. */
+    @Test
+    void keepsTheDeletedEntriesOfAVeryLongPendingList() throws IOException {
+        Node source = server();
+        source.text("EVAL", "for i = 1, 20000 do redis.call('XADD', KEYS[1], i .. '-1', 'f', i) end return 1", 1, "s");
+        source.text("XGROUP", "CREATE", "s", "group", 0);
+        source.text("XREADGROUP", "GROUP", "group", "c", "STREAMS", "s", ">");
+        source.text("XTRIM", "s", "MAXLEN", 5000);
+        source.text("XDEL", "s", "17000-1", "20000-1");
+        Node target = server("--proto-max-bulk-len", "1mb");
+        load(target.port(), saved(source)).exited(0);
+        assertTrue(target.text("INFO", "commandstats").contains("cmdstat_xclaim:calls=20000,"));
+        assertEquals(source.text("XPENDING", "s", "group"), target.text("XPENDING", "s", "group"));
+        assertEquals(source.text("XINFO", "GROUPS", "s"), target.text("XINFO", "GROUPS", "s"));
+        assertEquals(source.text("XRANGE", "s", "-", "+"), target.text("XRANGE", "s", "-", "+"));
+    }
+
     @Test
     void sendsAStreamWithAProducerWhoseMessagesHaveExpired() throws IOException {
         Path file = dump("producer", writer -> {

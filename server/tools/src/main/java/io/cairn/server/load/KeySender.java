@@ -44,6 +44,7 @@ final class KeySender implements EntrySink {
     private final List<StreamPart> streamParts = new ArrayList<>();
     private @Nullable LargeValue large;
     private int db;
+    private int sourceDb;
     private byte[] key = {};
     private long expireAtMillis;
     private ValueType type = ValueType.STRING;
@@ -125,6 +126,7 @@ final class KeySender implements EntrySink {
     public void begin(int fileDb, byte[] name, long dueMillis, ValueType valueType, long declaredCount)
             throws IOException {
         db = target.orElse(fileDb);
+        sourceDb = fileDb;
         key = name;
         expireAtMillis = dueMillis;
         type = valueType;
@@ -203,6 +205,7 @@ final class KeySender implements EntrySink {
     private LargeValue beginLarge() throws IOException {
         LargeValue parts = new LargeValue(pipeline, db, key);
         large = parts;
+        streams.announceMissingEntries(sourceDb, key, parts.sink());
         parts.sink().begin(0, parts.name(), -1, type, UNKNOWN_COUNT);
         return parts;
     }

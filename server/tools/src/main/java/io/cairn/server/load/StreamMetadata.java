@@ -6,7 +6,9 @@ import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -20,7 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>No command recreates the times of a consumer, or a pending entry whose stream entry is deleted. Such a stream
  * therefore begins as a RESTORE without entries, to which XADD then adds them. An RDB file has the entries first, so
- * the payloads are collected during the verification, and kept in temporary files.
+ * the payloads are collected during the verification, and kept in temporary files. If a payload would be too large,
+ * only the IDs to which it refers are kept, and the consumers lose their times.
  */
 final class StreamMetadata {
     /** With this weight, 4 MiB hold 131,072 pending entries, and a payload stays below twice the limit. */
@@ -34,6 +37,7 @@ final class StreamMetadata {
     private final Path directory;
     private final long maxBytes;
     private final Map<Name, Path> payloads = new HashMap<>();
+    private final Map<Name, Path> references = new HashMap<>();
 
     /** @param maxBytes the size up to which a value is sent in one request */
     StreamMetadata(Path directory, long maxBytes) {
@@ -47,6 +51,15 @@ final class StreamMetadata {
         return file == null ? null : Files.readAllBytes(file);
     }
 
+    /** Announces the entries that a stream may lack, if its metadata is too large for a payload. */
+    void announceMissingEntries(int db, byte[] key, EntrySink sink) throws IOException {
+        Path file = references.get(new Name(db, ByteText.of(key)));
+        ByteBuffer ids = ByteBuffer.wrap(file == null ? new byte[0] : Files.readAllBytes(file));
+        while (ids.hasRemaining()) {
+            sink.missingEntry(db, key, new StreamId(ids.getLong(), ids.getLong()));
+        }
+    }
+
     /** What a part counts toward the size of its stream. */
     static long weight(StreamPart part) {
         return ENTRY_BYTES + PayloadEncoder.textBytes(part);
@@ -55,12 +68,14 @@ final class StreamMetadata {
     /** Returns a sink that collects the metadata from the beginning, and passes everything on. */
     EntrySink collecting(EntrySink next) throws IOException {
         payloads.clear();
+        references.clear();
         return new Collector(next);
     }
 
     private final class Collector extends FilteringSink {
         private final PayloadEncoder encoder = new PayloadEncoder();
         private final List<StreamPart> parts = new ArrayList<>();
+        private final ByteArrayOutputStream ids = new ByteArrayOutputStream();
         private @Nullable Name stream;
         private long streamBytes;
         private long metadataBytes;
@@ -91,6 +106,18 @@ final class StreamMetadata {
                     parts.add(part);
                 }
             }
+            if (part instanceof StreamPart.Pending pending) {
+                refer(pending.id());
+            } else if (part instanceof StreamPart.Message message) {
+                refer(message.id());
+            }
+        }
+
+        private void refer(StreamId id) {
+            ids.writeBytes(ByteBuffer.allocate(2 * Long.BYTES)
+                    .putLong(id.millis())
+                    .putLong(id.sequence())
+                    .array());
         }
 
         @Override
@@ -99,7 +126,10 @@ final class StreamMetadata {
             if (stream != null && streamBytes > maxBytes && metadataBytes > 0 && metadataBytes <= maxBytes) {
                 payloads.put(
                         stream, Files.write(Files.createTempFile(directory, "stream-", ""), encoder.stream(parts)));
+            } else if (stream != null && metadataBytes > maxBytes) {
+                references.put(stream, Files.write(Files.createTempFile(directory, "stream-", ""), ids.toByteArray()));
             }
+            ids.reset();
             stream = null;
             parts.clear();
         }

@@ -17,8 +17,8 @@ import java.util.List;
  * Serializes keys as the commands that recreate them, like an AOF rewrite. A large value is split across commands, so
  * that neither side holds all of it in memory.
  *
- * <p>A stream's idempotent producer state is sent to targets that support it, except for messages whose entries may
- * have been deleted.
+ * <p>A stream's idempotent producer state is sent to targets that support it. The source must announce the
+ * {@linkplain #missingEntry missing entries} to which a stream still refers.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -42,7 +42,8 @@ public final class KeyCommandWriter implements EntrySink {
     private byte[] group = {};
     private byte[] consumer = {};
     private byte[] producer = {};
-    private StreamId keptFrom = StreamId.ZERO; // No entry from this ID on has been deleted.
+    private Placeholders placeholders = new Placeholders();
+    private StreamPart.State stream = new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, 0);
 
     /**
      * Creates a writer.
@@ -82,6 +83,7 @@ public final class KeyCommandWriter implements EntrySink {
         commands = new ValueCommands(name);
         expireAtMillis = dueMillis;
         type = valueType;
+        placeholders.begin();
     }
 
     @Override
@@ -131,6 +133,10 @@ public final class KeyCommandWriter implements EntrySink {
     @Override
     public void end() throws IOException {
         sendElements();
+        if (type == ValueType.STREAM) {
+            placeholders.delete(stream, commands, output);
+            placeholders = new Placeholders();
+        }
         if (expireAtMillis >= 0) {
             output.command(commands.of("PEXPIREAT", expireAtMillis));
         }
@@ -139,8 +145,19 @@ public final class KeyCommandWriter implements EntrySink {
     // ---- streams
 
     @Override
+    public boolean wantsMissingEntries() {
+        return true;
+    }
+
+    @Override
+    public void missingEntry(int db, byte[] key, StreamId id) {
+        placeholders.announce(id);
+    }
+
+    @Override
     public void part(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Entry entry) {
+            placeholders.addBefore(entry.id(), commands, output);
             output.command(commands.entry(entry.id(), List.of(entry.words())));
         } else if (part instanceof StreamPart.State state) {
             state(state);
@@ -174,20 +191,20 @@ public final class KeyCommandWriter implements EntrySink {
             output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.max()));
         } else if (part instanceof StreamPart.Producer next) {
             producer = next.name();
-        } else if (part instanceof StreamPart.Message next && !next.id().isBefore(keptFrom)) {
+        } else if (part instanceof StreamPart.Message next && !next.id().isAfter(stream.lastId())) {
             output.command(commands.message(producer, next.name(), next.id()));
         }
     }
 
     private void state(StreamPart.State state) throws IOException {
-        StreamId deleted = state.maxDeletedId();
-        keptFrom = state.length() == 0
-                ? StreamId.LAST
-                : deleted.isBefore(state.firstId()) ? state.firstId() : deleted.next();
-        if (state.length() == 0) {
+        stream = state;
+        long length = state.length() + placeholders.addUpTo(state.lastId(), commands, output);
+        if (length == 0) {
             StreamId any = state.lastId().isZero() ? FIRST : state.lastId();
             output.command(commands.of("XADD", "MAXLEN", 0, any, "", ""));
         }
-        output.command(commands.state(state));
+        long added = Long.compareUnsigned(state.entriesAdded(), length) < 0 ? length : state.entriesAdded();
+        output.command(commands.state(new StreamPart.State(
+                length, state.lastId(), state.firstId(), state.maxDeletedId(), added, state.groups())));
     }
 }

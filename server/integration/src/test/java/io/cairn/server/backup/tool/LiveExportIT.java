@@ -125,6 +125,13 @@ class LiveExportIT {
             client.succeed("XGROUP", "CREATE", "t:1:STREAM3", "g", 0);
             client.succeed("XREADGROUP", "GROUP", "g", "c", "STREAMS", "t:1:STREAM3", ">");
             client.succeed("XNACK", "t:1:STREAM3", "g", "FAIL", "IDS", 1, "1-1");
+            client.succeed("XGROUP", "CREATE", "t:1:capped", "g", 0, "MKSTREAM");
+            for (int i = 0; i < 3; i++) {
+                client.succeed("XADD", "t:1:capped", "MAXLEN", 2, "*", "field", noise(3 << 20));
+                client.succeed("XREADGROUP", "GROUP", "g", "c", "STREAMS", "t:1:capped", ">");
+            }
+            reads.add(List.of("XPENDING", "t:1:capped", "g"));
+            reads.add(List.of("XLEN", "t:1:capped"));
             reads.add(List.of("GET", "t:1:huge"));
             reads.add(List.of("PEXPIRETIME", "t:1:huge"));
             reads.add(List.of("HPEXPIRETIME", "t:1:timed", "FIELDS", 1, "f"));

@@ -76,6 +76,8 @@ class SlotMovesIT {
         client.succeed("XREADGROUP", "GROUP", "readers", "ben", "COUNT", 5, "STREAMS", stream, ">");
         client.succeed("XACK", stream, "readers", "3-1");
         client.succeed("XNACK", stream, "readers", "FATAL", "IDS", 2, "9-1", "4-1");
+        client.succeed("XDEL", stream, "9-1", "12-1");
+        client.succeed("XTRIM", stream, "MINID", 5);
         client.succeed("XADD", "{b}empty", "5-5", "field", "value");
         client.succeed("XDEL", "{b}empty", "5-5");
         client.succeed("XGROUP", "CREATE", "{b}never", "readers", "$", "MKSTREAM");

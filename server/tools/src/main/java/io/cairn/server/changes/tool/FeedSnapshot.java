@@ -2,6 +2,7 @@ package io.cairn.server.changes.tool;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
+import io.cairn.engine.entry.StreamId;
 import io.cairn.server.changes.Change;
 import io.cairn.server.changes.ChangeFilter;
 import io.cairn.server.changes.History;
@@ -49,6 +50,13 @@ final class FeedSnapshot implements RdbEvents {
                 db = ofDb;
                 key = List.of(name);
                 return filter.accepts(ofDb, name);
+            }
+
+            @Override
+            public void missingEntry(int ofDb, byte[] name, StreamId id) {
+                if (filter.accepts(ofDb, name)) {
+                    commands.missingEntry(ofDb, name, id);
+                }
             }
         };
         session.timeout(TIMEOUT_MILLIS);

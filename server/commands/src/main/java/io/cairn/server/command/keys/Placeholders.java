@@ -1,0 +1,76 @@
+package io.cairn.server.command.keys;
+
+import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.types.spi.ValueCommands;
+import io.cairn.platform.heap.HeapLimit;
+import io.cairn.server.command.CommandException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Stands in for the deleted entries of one stream that are still pending, or recorded as a producer's message. No command
+ * creates such a reference to a missing entry, so a placeholder is added in its place, and deleted at the end.
+ *
+ * <p>IDs beyond the stream's last ID get none, because XSETID could not return to that ID afterwards.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class Placeholders {
+    private static final int ID_BYTES = 40;
+    private static final int IDS_PER_COMMAND = 64;
+
+    private final List<StreamId> announced = new ArrayList<>();
+    private final List<StreamId> added = new ArrayList<>();
+    private int next; // The first announced ID that has not been passed.
+    private StreamId passed = StreamId.ZERO;
+
+    void announce(StreamId id) {
+        if (announced.size() >= HeapLimit.CLIENTS.bytes() / ID_BYTES) {
+            throw new CommandException(
+                    "OOM the pending entries of a stream do not fit into the heap: acknowledge some, or raise memory-budget");
+        }
+        announced.add(id);
+    }
+
+    /** Ends the announcements. */
+    void begin() {
+        announced.sort(null);
+    }
+
+    /** Adds those that precede an entry. */
+    void addBefore(StreamId entry, ValueCommands commands, ValueCommands.Output output) throws IOException {
+        addUpTo(entry.previous(), commands, output);
+        passed = entry;
+    }
+
+    /** Adds those up to an ID, and returns how many there are in all. */
+    int addUpTo(StreamId last, ValueCommands commands, ValueCommands.Output output) throws IOException {
+        for (; next < announced.size() && !announced.get(next).isAfter(last); next++) {
+            if (announced.get(next).isAfter(passed)) {
+                passed = announced.get(next);
+                added.add(passed);
+                output.command(commands.entry(passed, ValueCommands.PLACEHOLDER));
+            }
+        }
+        return added.size();
+    }
+
+    /** Deletes the placeholders, and restores the stream's state. */
+    void delete(StreamPart.State state, ValueCommands commands, ValueCommands.Output output) throws IOException {
+        if (added.isEmpty()) {
+            return;
+        }
+        // Unlike XDEL, trimming leaves the highest deleted ID alone, which XSETID cannot reset to zero.
+        boolean isEmpty = state.length() == 0;
+        output.command(isEmpty ? commands.of("XTRIM", "MAXLEN", 0) : commands.of("XTRIM", "MINID", state.firstId()));
+        List<StreamId> inside = added.stream()
+                .filter(id -> !isEmpty && id.isAfter(state.firstId()))
+                .toList();
+        for (int from = 0; from < inside.size(); from += IDS_PER_COMMAND) {
+            output.command(commands.of("XDEL", inside.subList(from, Math.min(inside.size(), from + IDS_PER_COMMAND))));
+        }
+        output.command(commands.state(state));
+    }
+}
