@@ -358,9 +358,9 @@ public final class Generation implements Closeable {
         }
         String remedy = "restore the matching WAL, or move " + data.root() + " away and resynchronize from another node"
                 + SALVAGE;
-        Path other = isImage ? data.store(name) : data.image(name);
-        if (Files.exists(other)) { // The WAL has continued without these rows since a change of the engine.
-            remedy = other + " is probably newer, so " + (isImage ? "start with engine rocksdb once" : IN_MEMORY);
+        if (Files.exists(isImage ? data.store(name) : data.image(name))) {
+            remedy = "if the last run had the other engine, " + (isImage ? "start with engine rocksdb once" : IN_MEMORY)
+                    + ". Otherwise " + remedy;
         }
         throw new IOException("WAL " + data.wal(name) + " (id " + log.id() + ", positions " + wal.start() + " to "
                 + wal.end() + ") does not match row store " + rows + " (id " + rowsId + ", applied "
