@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.directory.ReplacedNote;
 import io.cairn.engine.inspect.CheckReport;
 import io.cairn.engine.inspect.DirectoryCheck;
 import io.cairn.engine.inspect.Finding;
@@ -44,6 +45,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
@@ -87,6 +89,8 @@ class FormerVersionIT {
     private static final String RELEASE_14 = "1.4.0-group-killed";
 
     private static final String RELEASE_15 = "1.5.0-group-killed";
+
+    private static final String RELEASE_20 = "2.0.0-group-killed";
 
     private static final String COMMANDS = """
             SET text value
@@ -279,7 +283,7 @@ class FormerVersionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15, RELEASE_20})
     void opensTheDirectoryAndTheArchiveOfAGroupWithSharedSettings(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
@@ -310,7 +314,7 @@ class FormerVersionIT {
 
     /** The node had followed port 7390. It has 3,000 long keys and 2,000 short ones, whose last SETs are not flushed. */
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_13, RELEASE_14, RELEASE_15, RELEASE_20})
     void usesTheKeyFilterTheHintsAndThePromotionRecord(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("promoted");
@@ -346,7 +350,7 @@ class FormerVersionIT {
 
     /** The last writes have appended a byte to the first 24 long keys, and are not flushed. */
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_14, RELEASE_15, RELEASE_20})
     void usesTheOldRowsOfLongValues(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         try (RunningServer server = RunningServer.start(
@@ -395,7 +399,7 @@ class FormerVersionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_14, RELEASE_15, RELEASE_20})
     void keepsTheSavedRole(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("replica");
@@ -411,7 +415,7 @@ class FormerVersionIT {
 
     /** Without the record of the restore, the node would obey {@code replicaof}. Port 0 makes it connect to no server. */
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_14, RELEASE_15, RELEASE_20})
     void aRestoredDirectoryStaysAPrimary(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("restored");
@@ -425,7 +429,7 @@ class FormerVersionIT {
 
     /** No primary has the snapshot any more, so the request to resume shows that the note was read. */
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_14, RELEASE_15, RELEASE_20})
     void asksToResumeTheFullResync(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("resyncing");
@@ -434,7 +438,12 @@ class FormerVersionIT {
                 RespClient writer = new RespClient(primary.port())) {
             writer.succeed("SET", "key", "value");
             try (RunningServer replica = RunningServer.start(
-                            "--dir", data.toString(), "--replicaof", "127.0.0.1 " + primary.port());
+                            "--dir",
+                            data.toString(),
+                            "--replica-protect-data",
+                            "no",
+                            "--replicaof",
+                            "127.0.0.1 " + primary.port());
                     RespClient reader = new RespClient(replica.port())) {
                 awaitInfo(reader, "master_link_status:up");
                 assertEquals("1", Await.field(writer.text("INFO", "everything"), "psync_resume_unknown"));
@@ -445,7 +454,7 @@ class FormerVersionIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {RELEASE_14, RELEASE_15})
+    @ValueSource(strings = {RELEASE_14, RELEASE_15, RELEASE_20})
     void completesTheFlushOfALargeWrite(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         Path data = directory.resolve("spilled");
@@ -457,6 +466,36 @@ class FormerVersionIT {
             assertEquals(1000, client.list("SMEMBERS", "large").size());
         }
         requireHealthy(data);
+    }
+
+    @Test
+    void keepsTheDataSetAndTheTimeOfThePurge() throws IOException {
+        unpack("former/" + RELEASE_20 + ".zip", directory);
+        Path data = directory.resolve("purged");
+        requireHealthy(data);
+        String dataSet = Files.readString(data.resolve("gen-000001/data-set"));
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            String info = client.text("INFO", "everything");
+            assertEquals(dataSet.lines().toList().get(1), Await.field(info, "data_set_id"));
+            assertTrue(Long.parseLong(Await.field(info, "purged_before_time")) > 0, info);
+            assertEquals("[value, null]", Endpoint.format(client.list("MGET", "kept", "deleted")));
+        }
+    }
+
+    /** The retention of the copy may have ended since the sample was written, so no server starts on its parent. */
+    @Test
+    void opensTheDataThatAFullResyncHasReplaced() throws IOException {
+        unpack("former/" + RELEASE_20 + ".zip", directory);
+        Path copy;
+        try (Stream<Path> copies = Files.list(directory.resolve("replaced/replaced"))) {
+            copy = copies.findFirst().orElseThrow();
+        }
+        assertEquals(new ReplacedNote(1, true), ReplacedNote.of(copy));
+        try (RunningServer server = RunningServer.start("--dir", copy.toString());
+                RespClient client = new RespClient(server.port())) {
+            assertEquals("value", client.text("GET", "own"));
+        }
     }
 
     /** Queries each kind of field in the indexes of {@link #GROUP}. */
