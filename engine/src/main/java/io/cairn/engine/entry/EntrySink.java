@@ -102,14 +102,14 @@ public interface EntrySink {
      */
     default void arriving(String move, BitSet slots) throws IOException {}
 
-    /** Whether a stored stream is preceded by {@link #missingEntry}, which takes a read for each pending entry. */
+    /** Whether the sink requests the calls of {@link #missingEntry}. They cost one read per pending entry of a stored stream. */
     default boolean wantsMissingEntries() {
         return false;
     }
 
     /**
-     * Receives, before a stream begins, an ID that is pending or a producer's message although the stream may lack that entry.
-     * The IDs have no order, and can repeat. A sink may ignore this call.
+     * Receives, before a stream begins, the ID of an entry that it may lack, but that is pending or to which a producer's
+     * message ID refers. The IDs have no order, and can repeat. A sink may ignore this call.
      */
     default void missingEntry(int db, byte[] key, StreamId id) throws IOException {}
 

@@ -76,7 +76,10 @@ final class StreamDrain {
         sink.end();
     }
 
-    /** Announces the IDs in the rows of one kind that have no entry. Older RDB files do not record that one was deleted. */
+    /**
+     * Announces the IDs in the rows of one kind that have no entry. The highest deleted ID cannot spare these reads, because
+     * a stream from an RDB file before Redis 7 lacks it.
+     */
     private void missingEntries(
             int db, byte[] key, StreamPart.State state, byte kind, Function<RowCursor, StreamId> idOf)
             throws IOException {

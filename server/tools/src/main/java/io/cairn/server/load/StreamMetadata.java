@@ -6,24 +6,26 @@ import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
-import java.io.ByteArrayOutputStream;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The consumer groups and producers of the streams that are too large for one request.
  *
- * <p>No command recreates the times of a consumer, or a pending entry whose stream entry is deleted. Such a stream
- * therefore begins as a RESTORE without entries, to which XADD then adds them. An RDB file has the entries first, so
- * the payloads are collected during the verification, and kept in temporary files. If a payload would be too large,
- * only the IDs to which it refers are kept, and the consumers lose their times.
+ * <p>No command recreates the times of a consumer. Such a stream therefore begins as a RESTORE without entries, to which
+ * XADD then adds them. An RDB file has the entries first, so the payloads are collected during the verification, and kept
+ * in temporary files. If a payload would be too large, only the IDs that may need a placeholder are kept.
  */
 final class StreamMetadata {
     /** With this weight, 4 MiB hold 131,072 pending entries, and a payload stays below twice the limit. */
@@ -54,9 +56,13 @@ final class StreamMetadata {
     /** Announces the entries that a stream may lack, if its metadata is too large for a payload. */
     void announceMissingEntries(int db, byte[] key, EntrySink sink) throws IOException {
         Path file = references.get(new Name(db, ByteText.of(key)));
-        ByteBuffer ids = ByteBuffer.wrap(file == null ? new byte[0] : Files.readAllBytes(file));
-        while (ids.hasRemaining()) {
-            sink.missingEntry(db, key, new StreamId(ids.getLong(), ids.getLong()));
+        if (file == null) {
+            return;
+        }
+        try (DataInputStream ids = new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
+            for (long left = Files.size(file) / (2 * Long.BYTES); left > 0; left--) {
+                sink.missingEntry(db, key, new StreamId(ids.readLong(), ids.readLong()));
+            }
         }
     }
 
@@ -75,7 +81,8 @@ final class StreamMetadata {
     private final class Collector extends FilteringSink {
         private final PayloadEncoder encoder = new PayloadEncoder();
         private final List<StreamPart> parts = new ArrayList<>();
-        private final ByteArrayOutputStream ids = new ByteArrayOutputStream();
+        private @Nullable DataOutputStream ids; // It is open from the first part that exceeds a payload.
+        private StreamId keptFrom = StreamId.ZERO; // No entry from this ID on is known to be deleted.
         private @Nullable Name stream;
         private long streamBytes;
         private long metadataBytes;
@@ -97,27 +104,41 @@ final class StreamMetadata {
             super.part(part);
             streamBytes += weight(part);
             if (part instanceof StreamPart.State state) {
+                StreamId deleted = state.maxDeletedId();
+                keptFrom = state.length() == 0
+                        ? StreamId.LAST
+                        : deleted.isBefore(state.firstId()) ? state.firstId() : deleted.next();
                 // XADD needs the lowest last ID. A group may not have read more entries than were added.
                 parts.add(new StreamPart.State(
                         0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, state.entriesAdded(), state.groups()));
             } else if (!(part instanceof StreamPart.Entry)) {
                 metadataBytes += PART_BYTES + PayloadEncoder.textBytes(part);
-                if (metadataBytes <= maxBytes) {
-                    parts.add(part);
+                parts.add(part);
+                if (metadataBytes > maxBytes) {
+                    keepOnlyIds();
                 }
-            }
-            if (part instanceof StreamPart.Pending pending) {
-                refer(pending.id());
-            } else if (part instanceof StreamPart.Message message) {
-                refer(message.id());
             }
         }
 
-        private void refer(StreamId id) {
-            ids.writeBytes(ByteBuffer.allocate(2 * Long.BYTES)
-                    .putLong(id.millis())
-                    .putLong(id.sequence())
-                    .array());
+        private void keepOnlyIds() throws IOException {
+            if (ids == null) {
+                Path file = Files.createTempFile(directory, "stream-", "");
+                references.put(Objects.requireNonNull(stream), file);
+                ids = new DataOutputStream(new BufferedOutputStream(Files.newOutputStream(file)));
+            }
+            for (StreamPart part : parts) {
+                // XCLAIM only skips a missing entry, but XIDMPRECORD fails, so every message counts.
+                StreamId id = switch (part) {
+                    case StreamPart.Pending pending when pending.id().isBefore(keptFrom) -> pending.id();
+                    case StreamPart.Message message -> message.id();
+                    default -> null;
+                };
+                if (id != null) {
+                    ids.writeLong(id.millis());
+                    ids.writeLong(id.sequence());
+                }
+            }
+            parts.clear();
         }
 
         @Override
@@ -126,10 +147,11 @@ final class StreamMetadata {
             if (stream != null && streamBytes > maxBytes && metadataBytes > 0 && metadataBytes <= maxBytes) {
                 payloads.put(
                         stream, Files.write(Files.createTempFile(directory, "stream-", ""), encoder.stream(parts)));
-            } else if (stream != null && metadataBytes > maxBytes) {
-                references.put(stream, Files.write(Files.createTempFile(directory, "stream-", ""), ids.toByteArray()));
             }
-            ids.reset();
+            if (ids != null) {
+                ids.close();
+                ids = null;
+            }
             stream = null;
             parts.clear();
         }

@@ -23,7 +23,7 @@ final class LargeValues {
 
     private LargeValues() {}
 
-    /** Returns whether the value with a meta row is large. It reads at most the start of the value. */
+    /** Returns whether the value with a meta row is large. It reads the start of the value, and the pending entries of a stream. */
     static boolean isLarge(byte[] key, byte[] row, RowView rows) throws IOException {
         long known = DataTypes.of(row).bytes(row);
         if (known >= 0 || !MetaRow.inRows(row)) {

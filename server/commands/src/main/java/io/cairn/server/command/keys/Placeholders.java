@@ -10,8 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Stands in for the deleted entries of one stream that are still pending, or recorded as a producer's message. No command
- * creates such a reference to a missing entry, so a placeholder is added in its place, and deleted at the end.
+ * Stands in for the deleted entries of one stream that are still pending, or to which a producer's message ID refers. No
+ * command creates such a reference to a missing entry, so a placeholder is added in its place, and deleted at the end.
  *
  * <p>IDs beyond the stream's last ID get none, because XSETID could not return to that ID afterwards.
  *
@@ -21,15 +21,31 @@ final class Placeholders {
     private static final int ID_BYTES = 40;
     private static final int IDS_PER_COMMAND = 64;
 
+    private final long maxIds;
     private final List<StreamId> announced = new ArrayList<>();
     private final List<StreamId> added = new ArrayList<>();
     private int next; // The first announced ID that has not been passed.
     private StreamId passed = StreamId.ZERO;
 
+    /** Uses half of the clients' heap, because the writer also holds the pending entries of one group. */
+    Placeholders() {
+        this(HeapLimit.CLIENTS.bytes() / 2 / ID_BYTES);
+    }
+
+    Placeholders(long maxIds) {
+        this.maxIds = maxIds;
+    }
+
+    /** Each group announces its own IDs, so duplicates are removed before the limit applies. */
     void announce(StreamId id) {
-        if (announced.size() >= HeapLimit.CLIENTS.bytes() / ID_BYTES) {
-            throw new CommandException(
-                    "OOM the pending entries of a stream do not fit into the heap: acknowledge some, or raise memory-budget");
+        if (announced.size() >= maxIds) {
+            List<StreamId> distinct = announced.stream().sorted().distinct().toList();
+            if (distinct.size() > maxIds / 4 * 3) {
+                throw new CommandException("OOM the deleted entries that are still pending in a stream do not fit into"
+                        + " the heap: remove them with XAUTOCLAIM, or enlarge the heap");
+            }
+            announced.clear();
+            announced.addAll(distinct);
         }
         announced.add(id);
     }
@@ -39,13 +55,13 @@ final class Placeholders {
         announced.sort(null);
     }
 
-    /** Adds those that precede an entry. */
+    /** Adds the placeholders that precede an entry. */
     void addBefore(StreamId entry, ValueCommands commands, ValueCommands.Output output) throws IOException {
         addUpTo(entry.previous(), commands, output);
         passed = entry;
     }
 
-    /** Adds those up to an ID, and returns how many there are in all. */
+    /** Adds the placeholders up to an ID, and returns how many the stream has in all. */
     int addUpTo(StreamId last, ValueCommands commands, ValueCommands.Output output) throws IOException {
         for (; next < announced.size() && !announced.get(next).isAfter(last); next++) {
             if (announced.get(next).isAfter(passed)) {
