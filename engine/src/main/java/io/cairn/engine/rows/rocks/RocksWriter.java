@@ -114,7 +114,8 @@ public final class RocksWriter implements AutoCloseable {
     /**
      * Deletes the files that lie entirely within a dropped range; the caller then compacts the range. The deleted files
      * may contain the range tombstone while an overlapping file still holds some of the rows, so a new tombstone is
-     * first written and flushed above all files.
+     * first flushed to level 0, whose files are never deleted. A background compaction can move it down in the meantime,
+     * so it is written once more afterwards.
      *
      * <p>If the column family has blob files, all files are left to that compaction. RocksDB counts a blob as garbage
      * only when a compaction drops the reference to it.
@@ -127,6 +128,8 @@ public final class RocksWriter implements AutoCloseable {
                 db.deleteFilesInRanges(database.handle(range.family()), List.of(range.from(), range.to()), false);
             }
         });
+        delete(range);
+        flush();
     }
 
     @Override
