@@ -15,9 +15,9 @@ import java.util.function.BiPredicate;
  *       every key that was on two nodes or in an archive, because a step deletes the files of one node at most. The
  *       exception is the stated limit on the number of copies in {@code replaced/}.
  *   <li>While no primary of the deployment returns such a key, {@code cairn status} finds a problem on one of its nodes.
- *       This holds as long as a node of the deployment has a copy. If the operator deletes the last such copy, it still
- *       holds directly after that step, provided that the key is in the {@code archive-dir} of that node. No server can
- *       know of a key that is only in another archive.
+ *       This holds as long as a node of the deployment has a copy. If the operator deletes the last such copy or gives it to
+ *       another deployment, it still holds directly after that step, provided that the key is in the {@code archive-dir} of
+ *       that node. No server can know of a key that is only in another archive or deployment.
  * </ol>
  */
 final class Invariant {
@@ -71,14 +71,16 @@ final class Invariant {
         reportable.addAll(served);
         reportable = recovery.find(
                 reportable,
-                (machine, place) -> isOwn(machine) && !place.isInArchive() && !destroys.test(machine, place));
+                (machine, place) -> isOwn(machine)
+                        && !place.isInArchive()
+                        && !step.removes().test(machine, place));
         served.removeAll(reportable);
         reportable.addAll(recovery.find(
                 served,
                 (machine, place) -> isOwn(machine)
                         && machine.archiving == Archiving.DIRECTORY
                         && place.isInArchive()
-                        && destroys.test(machine, Place.DIRECTORY)));
+                        && step.removes().test(machine, Place.DIRECTORY)));
         if (destroys != Step.NOTHING) {
             Set<String> nowhereElse = without(recoverable, recovery.find(recoverable, destroys.negate()));
             recoverable.removeAll(recovery.find(nowhereElse, destroys));

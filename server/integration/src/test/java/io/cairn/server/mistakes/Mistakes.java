@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /** The mistakes. A command that takes an address gets that of one of the test's running nodes. */
@@ -119,7 +120,9 @@ final class Mistakes {
     private static Step swappedDirectories(Draw draw) {
         Machine one = draw.machine();
         Machine other = draw.otherThan(one);
-        return new Step(one + " and " + other + " start on each other's directory", () -> {
+        BiPredicate<Machine, Place> removes = (machine, place) ->
+                other.equals(draw.neighbour()) && List.of(one, other).contains(machine) && !place.isInArchive();
+        return new Step(one + " and " + other + " start on each other's directory", Step.NOTHING, removes, () -> {
             one.node.stop();
             other.node.stop();
             Path aside = Files.move(one.node.directory(), one.newPath());
