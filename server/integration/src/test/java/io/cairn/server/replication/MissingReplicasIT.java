@@ -154,9 +154,7 @@ final class MissingReplicasIT {
         try (SynchronousPair pair = new SynchronousPair();
                 RawClient promoted = pair.replica.connect();
                 RawClient reader = pair.replica.connect()) {
-            writeAndAwaitMarker(pair);
-            pair.stallAt(pair.primary.context().keyspace().end() + 1000); // the write arrives, but not its marker
-            assertEquals(OK, call(pair.admin, "MSET tail v padding " + "x".repeat(1000)));
+            commitTailWithoutMarker(pair);
 
             assertEquals(OK, call(promoted, "REPLICAOF NO ONE"));
             send(reader, "GET tail");
@@ -166,6 +164,28 @@ final class MissingReplicasIT {
             assertFalse(reader.isAnswered());
             call(pair.admin, "REPLICAOF 127.0.0.1 " + pair.replica.port());
             assertEquals("$1\r\nv\r\n", reader.reply());
+        }
+    }
+
+    /** The promoted node is a replica while it fetches the marker, and a change of role abandons held replies. */
+    @Test
+    void disconnectsAReaderOfTheTailWhenThePromotedNodeFetchesMoreOfIt() throws IOException {
+        try (SynchronousPair pair = new SynchronousPair();
+                RawClient promoted = pair.replica.connect();
+                RawClient reader = pair.replica.connect()) {
+            commitTailWithoutMarker(pair);
+            pair.stall();
+            int before = markers(pair).size();
+            call(pair.admin, "CLIENT UNPAUSE");
+            Await.await("the marker is logged", () -> markers(pair).size() > before);
+
+            assertEquals(OK, call(promoted, "REPLICAOF NO ONE"));
+            send(reader, "GET tail");
+            promoted.await("clients", "clients_waiting_for_replicas:1");
+            call(pair.admin, "REPLICAOF 127.0.0.1 " + pair.replica.port());
+            assertEquals("", reader.readAll());
+            Await.awaitText(OK, () -> call(promoted, "SET old w"));
+            assertEquals("$1\r\nv\r\n", call(promoted, "GET tail"));
         }
     }
 
@@ -204,6 +224,23 @@ final class MissingReplicasIT {
                 .filter(line -> line.matches("ping \\d+"))
                 .map(line -> Long.parseLong(line.substring("ping ".length())))
                 .toList();
+    }
+
+    /**
+     * Commits the keys {@code old} and {@code tail}, of which the WAL records only the first as committed. The primary's
+     * writes stay paused, so that both nodes end at the same offset.
+     */
+    private static void commitTailWithoutMarker(SynchronousPair pair) throws IOException {
+        writeAndAwaitMarker(pair);
+        pair.stall();
+        RawClient writer = pair.held("SET tail v");
+        call(pair.admin, "CLIENT PAUSE " + LONG + " WRITE");
+        pair.resume();
+        assertEquals(OK, writer.reply());
+        long end = pair.primary.context().keyspace().end();
+        Await.await(
+                "the replica has the whole WAL",
+                () -> pair.replica.context().keyspace().end() == end);
     }
 
     /** Sets the key {@code old}, and waits until the WAL records that the write is committed. */

@@ -45,13 +45,8 @@ final class SynchronousPair implements AutoCloseable {
 
     /** Stops the stream, so that no further write is confirmed. */
     void stall() throws IOException {
-        stallAt(0);
-    }
-
-    /** Stops the stream once the replica has logged it up to an offset. */
-    void stallAt(long offset) throws IOException {
         awaitWaiting(0); // the count falls only after the replies were sent
-        proxy.passesWhile(() -> replica.context().keyspace().end() < offset);
+        proxy.passesWhile(() -> false);
     }
 
     /** Continues the stream and waits until no client is held. */
