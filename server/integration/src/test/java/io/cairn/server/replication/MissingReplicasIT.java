@@ -24,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A primary with {@code min-replicas-to-ack} never falls back to asynchronous replication by itself. */
 final class MissingReplicasIT {
     private static final String NOREPLICAS = "NOREPLICAS Not enough good replicas to write.";
+    private static final String[] WITHOUT_PINGS = {"--repl-ping-replica-period", LONG};
 
     @Test
     void logsNothingWithoutReplicas() throws IOException {
@@ -151,7 +152,7 @@ final class MissingReplicasIT {
 
     @Test
     void holdsOnlyReadsOfTheTailAfterAPromotion() throws IOException {
-        try (SynchronousPair pair = new SynchronousPair();
+        try (SynchronousPair pair = new SynchronousPair(WITHOUT_PINGS);
                 RawClient promoted = pair.replica.connect();
                 RawClient reader = pair.replica.connect()) {
             commitTailWithoutMarker(pair);
@@ -170,7 +171,7 @@ final class MissingReplicasIT {
     /** The promoted node is a replica while it fetches the marker, and a change of role abandons held replies. */
     @Test
     void disconnectsAReaderOfTheTailWhenThePromotedNodeFetchesMoreOfIt() throws IOException {
-        try (SynchronousPair pair = new SynchronousPair();
+        try (SynchronousPair pair = new SynchronousPair(WITHOUT_PINGS);
                 RawClient promoted = pair.replica.connect();
                 RawClient reader = pair.replica.connect()) {
             commitTailWithoutMarker(pair);
