@@ -2,6 +2,7 @@ package io.cairn.snapshot.rdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.dataset.Dump;
@@ -106,6 +107,19 @@ class RoundTripTest {
         writer.aux(RdbWriter.ARRIVING, told);
         writer.finish();
         assertThrows(CorruptRdbException.class, () -> read(bytes.toByteArray(), RdbReadOptions.DEFAULT));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, RdbWriter.MISSING_ENTRY_BYTES - 1})
+    void refusesATruncatedMissingEntry(int length) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        RdbWriter writer = new RdbWriter(RdbOutput.to(bytes), RdbWriteOptions.STREAM);
+        writer.header(new RdbHeader(1, 1, null));
+        writer.aux(RdbWriter.MISSING_ENTRY, "x".repeat(length));
+        writer.finish();
+        CorruptRdbException refusal =
+                assertThrows(CorruptRdbException.class, () -> read(bytes.toByteArray(), RdbReadOptions.DEFAULT));
+        assertTrue(refusal.getMessage().contains("has only " + length + " bytes"), refusal.getMessage());
     }
 
     static byte[] write(Dump dump, RdbWriteOptions options) throws IOException {
