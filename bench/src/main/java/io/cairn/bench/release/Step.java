@@ -123,8 +123,8 @@ record Step(String name, String command, boolean keepsDatasets) {
     }
 
     /**
-     * Returns the requests per second at which the latency of a kind of data is measured. They are about half of what the
-     * slower server answers without pipelines, and are constant so that releases can be compared.
+     * Returns the requests per second at which the latency of a kind of data is measured. They are below what the slower
+     * server answers without pipelines, and are constant so that releases can be compared.
      */
     static int offeredRate(String kind) {
         return kind.equals("hashes") ? 3000 : 5000;
