@@ -183,6 +183,8 @@ class MemberElectionSimulationTest {
     @Seeded(runs = 2)
     void theLastNodeServesAfterATakeover(long seed) {
         create(seed, 1, 2, 1);
+        // A takeover loses the writes that only the other two nodes have.
+        cluster.await("it has every write", () -> node(1).log().equals(node(0).log()));
         node(0).crash();
         node(2).crash();
         cluster.run(10_000);

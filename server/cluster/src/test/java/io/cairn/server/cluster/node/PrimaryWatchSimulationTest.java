@@ -112,6 +112,9 @@ class PrimaryWatchSimulationTest {
             replicas.get(0).disk(Disk.FULL);
             primary.refusesReplicas = true;
             cluster.run(10 * TIMEOUT_MILLIS);
+            // If the disk recovered before a replica followed again, the replicas would be right to elect one of them.
+            primary.refusesReplicas = false;
+            cluster.run(TIMEOUT_MILLIS);
         });
         create(seed, 1, 2, 2);
         requireNoElection(() -> {
