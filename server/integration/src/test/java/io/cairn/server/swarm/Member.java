@@ -171,11 +171,14 @@ final class Member {
 
     /** Waits for a purge, unless a restart has ended it. Discarded writes can hold it, in which case it is cancelled. */
     void awaitPurge() throws IOException {
-        Await.await(
-                "the end of a purge",
-                () -> !infoOr("purge_status", "in_progress").equals("in_progress"));
-        String status = infoOr("purge_status", "");
-        history.accept("the purge of " + node + " is " + status + " " + infoOr("purge_waiting_for", ""));
+        // A held purge continues when its obstacle has gone, so a second INFO could show it in progress again.
+        String[] info = {""};
+        Await.await("the end of a purge", () -> {
+            info[0] = node.text("INFO", "persistence");
+            return !List.of("", "in_progress").contains(Await.field(info[0], "purge_status"));
+        });
+        String status = Await.field(info[0], "purge_status");
+        history.accept("the purge of " + node + " is " + status + " " + Await.field(info[0], "purge_waiting_for"));
         assertTrue(List.of("ok", "held", "none").contains(status), status);
         node.reply("COMPACT", "CANCEL"); // It is an error if the purge has ended.
     }
