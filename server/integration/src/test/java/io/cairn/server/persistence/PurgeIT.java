@@ -42,6 +42,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -465,6 +466,7 @@ final class PurgeIT {
     /** Each process completes the purge of its predecessor, and halts one step later in its own. The last step records the time. */
     @Test
     @Tag("full")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES) // each of the steps writes all types and restarts the server
     void aKillDuringAPurgeLosesNothingAndPromisesNothing() throws IOException, InterruptedException {
         Node node = testbed.add(haltingAfter(1), UNCOMPRESSED).start();
         for (int step = 1; step <= PURGE_STEPS; step++) {
