@@ -122,6 +122,7 @@ final class ClusterSwarm {
     private void verify() throws IOException {
         cluster.awaitOk();
         reference.awaitCounts(primary.node);
+        reference.awaitFieldExpiry(primary.node);
         Await.awaitInSync(primary.node::info, replica.node::info);
         reference.awaitCounts(replica.node);
         String expected = reference.hashesWithCount(MIN_COUNT).toString();

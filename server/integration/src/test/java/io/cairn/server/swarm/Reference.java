@@ -263,6 +263,24 @@ final class Reference {
         Await.awaitText(expected.toString(), () -> counts(node).toString());
     }
 
+    /**
+     * Waits until a primary has deleted the expired fields of its hashes. Until then, HSET and HDEL count them as existing
+     * fields, as they do in Redis. Expired keys may remain.
+     */
+    void awaitFieldExpiry(Node primary) throws IOException {
+        Await.awaitText(hashLengths(redis), () -> hashLengths(primary));
+    }
+
+    private static String hashLengths(Node node) throws IOException {
+        Map<String, String> lengths = new TreeMap<>();
+        try (RespClient client = node.connect()) {
+            for (Object key : client.list("KEYS", "h:*")) {
+                lengths.put(Endpoint.format(key), Endpoint.format(client.call("HLEN", key)));
+            }
+        }
+        return lengths.toString();
+    }
+
     private List<Long> counts(Node... nodes) throws IOException {
         long[] counts = new long[2 * databases];
         for (Node node : nodes) {

@@ -110,6 +110,7 @@ final class Swarm {
             deleteByPattern();
         }
         if (happens(15, "more writes follow")) {
+            reference.awaitFieldExpiry(primary.node);
             write(writes.round());
         }
 
@@ -252,6 +253,7 @@ final class Swarm {
 
     private void verify() throws IOException {
         reference.awaitCounts(primary.node);
+        reference.awaitFieldExpiry(primary.node);
         awaitApplied();
         try (RespClient client = primary.node.connect()) {
             for (Unit unit : writes.trickle()) {
