@@ -7,7 +7,7 @@
   <groupId>io.cairn</groupId>
   <artifactId>cairn</artifactId>
   <!-- The jars, the packages and the chart take their version from here. "mvn versions:set" changes it. -->
-  <version>2.0.0</version>
+  <version>3.0.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Cairn</name>
   <description>A Redis-protocol server whose keyspace lives in RocksDB and whose write-ahead log is the replication backlog.</description>

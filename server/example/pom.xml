@@ -6,7 +6,7 @@
   <!-- This project has no parent, so it sees Cairn's artifacts as a user's project does. -->
   <groupId>io.cairn</groupId>
   <artifactId>cairn-example</artifactId>
-  <version>2.0.0</version>
+  <version>3.0.0-SNAPSHOT</version>
   <name>Cairn :: example</name>
   <description>Tests the embedded server with older versions of JUnit, Lucene, Netty, RocksDB, SLF4J and zstd-jni than Cairn's, and without Logback.</description>
 
@@ -23,7 +23,7 @@
     <dependency>
       <groupId>io.cairn</groupId>
       <artifactId>cairn-junit</artifactId>
-      <version>2.0.0</version>
+      <version>3.0.0-SNAPSHOT</version>
       <scope>test</scope>
       <!-- Only archives in object storage need the first, and only TLS needs the second. -->
       <exclusions>

@@ -7,7 +7,7 @@
   <parent>
     <groupId>io.cairn</groupId>
     <artifactId>server</artifactId>
-    <version>2.0.0</version>
+    <version>3.0.0-SNAPSHOT</version>
   </parent>
 
   <artifactId>server-search</artifactId>
