@@ -177,7 +177,8 @@ class ReplacedDataTest {
             engine.janitor().tick();
             assertEquals(bytes(data().resolve("replaced")) + Files.size(cutOff), retention.bytes());
 
-            retention.retentionMillis(3500);
+            retention.retentionMillis(4500);
+            clock.advance(1000);
             engine.janitor().tick();
             assertEquals(oldestFirst.subList(3, 5), replaced(data()));
             assertTrue(Files.exists(cutOff));
@@ -234,9 +235,10 @@ class ReplacedDataTest {
                 Files.setLastModifiedTime(path, FileTime.fromMillis(NOW));
             }
             retention.retentionMillis(5000);
+            engine.janitor().tick();
             clock.advance(10_000);
             engine.janitor().tick();
-            assertEquals(List.of(1L, 0L), List.of(retention.filesToReview(), retention.copiesToReview()));
+            assertEquals(List.of(1L, 1L), List.of(retention.filesToReview(), retention.copiesToReview()));
 
             retention.isCache(true);
             engine.janitor().tick();
@@ -281,12 +283,31 @@ class ReplacedDataTest {
         Files.setLastModifiedTime(cutOff, FileTime.fromMillis(NOW - 1_000_000));
         try (Engine engine = open(data(), true)) {
             engine.janitor().replacedData().retentionMillis(5000);
+            engine.janitor().tick();
             clock.advance(4999);
             engine.janitor().tick();
             assertTrue(Files.exists(cutOff));
             clock.advance(1);
             engine.janitor().tick();
             assertFalse(Files.exists(cutOff));
+        }
+    }
+
+    @Test
+    void aStepOfTheClockExpiresNothing() throws IOException {
+        try (Engine engine = replica(true)) {
+            resync(engine, WalIdentity.of(OTHER), 5000, 1);
+            Path copy = replaced(data()).getFirst();
+            Files.setLastModifiedTime(copy, FileTime.fromMillis(NOW));
+            engine.janitor().replacedData().retentionMillis(5000);
+            engine.janitor().tick();
+            clock.stepWall(1_000_000);
+            clock.advance(4999);
+            engine.janitor().tick();
+            assertEquals(List.of(copy), replaced(data()));
+            clock.advance(1);
+            engine.janitor().tick();
+            assertEquals(List.of(), replaced(data()));
         }
     }
 

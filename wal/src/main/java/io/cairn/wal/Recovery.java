@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
  * <p>The examination is read-only; {@link #apply} modifies files only after it has succeeded. Let <i>E</i> be the end
  * of the longest sequence of valid records, and <i>D</i> the highest position that intact data on disk proves to have
  * been durable. Such proof is the identity file, the footer of a sealed segment, or the synced position stored in the
- * entry of a later record. Invalid data at E is a <b>torn tail</b>, and is truncated, if all of these hold:
+ * entry of a later record. When no record follows, {@link Wal#recordDurable} updates the identity file. Invalid data at E
+ * is a <b>torn tail</b>, which is handed to {@link TornBytes} and truncated, if all of these hold:
  *
  * <ul>
  *   <li>The WAL was not closed cleanly.
@@ -263,7 +264,15 @@ final class Recovery {
     }
 
     /** Truncates the torn tail and deletes obsolete files. Syncs only the files that it truncates. */
-    void apply() throws IOException {
+    void apply(TornBytes torn) throws IOException {
+        for (SegmentScan scan : kept) {
+            if (scan.corruption() != null) {
+                handOver(scan.base(), scan.end(), torn);
+            }
+        }
+        for (SegmentScan scan : discarded) {
+            handOver(scan.base(), scan.base(), torn);
+        }
         if (skipped != null) {
             logger.error(
                     "deleting the WAL up to the end of a corrupt segment: file={} reason=\"{}\" to={}; this node does"
@@ -310,6 +319,15 @@ final class Recovery {
             } else {
                 truncate(SideFormat.logName(scan.base()), scan.end() - scan.base());
                 truncate(SideFormat.sideName(scan.base()), (scan.entries() + 1) * SideFormat.SLOT);
+            }
+        }
+    }
+
+    private void handOver(long base, long from, TornBytes torn) throws IOException {
+        String name = SideFormat.logName(base);
+        if (names.contains(name) && directory.size(name) > from - base) {
+            try (OpenFile segment = directory.openRead(name)) {
+                torn.keep(state.identity().id(), from, segment, from - base);
             }
         }
     }

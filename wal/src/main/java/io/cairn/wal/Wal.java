@@ -89,6 +89,7 @@ public final class Wal implements CommitLog {
     private volatile SyncPolicy policy;
 
     private long recordedStart; // the start stored in the identity file; guarded by stateLock
+    private long recordedDurable; // likewise
 
     Wal(
             Directory directory,
@@ -108,6 +109,7 @@ public final class Wal implements CommitLog {
         this.policy = options.policy();
         this.pins = new Pins(found.get(0).base());
         this.recordedStart = found.get(0).base();
+        this.recordedDurable = report.end();
         this.retention = new Retention(directory, options.retentionBytes(), options.retentionMillis());
         this.lookup = new Lookup(segments, pins, status);
         this.checks = new SegmentChecks(lookup);
@@ -128,13 +130,14 @@ public final class Wal implements CommitLog {
     public static Wal open(
             Directory directory, WalOptions options, LongSupplier millis, long basePosition, Supplier<String> newId)
             throws IOException {
-        return open(directory, options, millis, basePosition, -1, newId);
+        return open(directory, options, millis, basePosition, -1, newId, TornBytes.DISCARD);
     }
 
     /**
      * Opens or creates a WAL that continues a stream in which a database is already selected.
      *
      * @param baseDb database selected in the stream at {@code basePosition}, or -1 if none
+     * @param torn receives the bytes of a torn tail
      */
     public static Wal open(
             Directory directory,
@@ -142,14 +145,15 @@ public final class Wal implements CommitLog {
             LongSupplier millis,
             long basePosition,
             int baseDb,
-            Supplier<String> newId)
+            Supplier<String> newId,
+            TornBytes torn)
             throws IOException {
         if (basePosition < 0) {
             throw new IllegalArgumentException("basePosition " + basePosition + " is negative");
         }
         Closeable lock = directory.lock(LOCK);
         try {
-            return new WalOpener(directory, lock, options, newId).open(basePosition, baseDb, millis.getAsLong());
+            return new WalOpener(directory, lock, options, newId).open(basePosition, baseDb, millis.getAsLong(), torn);
         } catch (IOException | RuntimeException e) {
             lock.close();
             throw e;
@@ -342,6 +346,19 @@ public final class Wal implements CommitLog {
     @Override
     public void sync() throws IOException {
         syncer.sync();
+    }
+
+    /**
+     * Stores the durable position in the identity file, unless it is there already. Otherwise only a later record proves a
+     * sync, and recovery would take corruption of the last records for a torn tail. No append or sync waits for this.
+     */
+    public void recordDurable() throws IOException {
+        synchronized (stateLock) {
+            if (durable() > recordedDurable) {
+                status.requireUsable();
+                writeState(WalState.Status.OPEN, policy, identity);
+            }
+        }
     }
 
     @Override
@@ -621,6 +638,7 @@ public final class Wal implements CommitLog {
             throw status.fail(e); // either version of the identity file may be on disk
         }
         recordedStart = start;
+        recordedDurable = next.durable();
         identity = kept;
     }
 

@@ -47,7 +47,7 @@ final class WalOpener {
         this.bootId = options.bootId().get();
     }
 
-    Wal open(long basePosition, int baseDb, long nowMillis) throws IOException {
+    Wal open(long basePosition, int baseDb, long nowMillis, TornBytes torn) throws IOException {
         WalState state = WalState.read(directory);
         boolean created = state == null || state.status() == WalState.Status.CREATING;
         if (state == null || created) {
@@ -56,7 +56,7 @@ final class WalOpener {
         Recovery recovery = Recovery.examineNeeded(directory, state, bootId, basePosition);
         // Deletions are based on the identity file, which may be only in the page cache if the process was killed.
         directory.sync();
-        recovery.apply();
+        recovery.apply(torn);
         List<Segment> segments = segments(recovery, baseDb, created ? nowMillis : 0);
         WalIdentity identity = state.identity().reachingTo(recovery.start());
         new WalState(WalState.Status.OPEN, options.policy(), recovery.start(), recovery.end(), identity, bootId)

@@ -38,7 +38,14 @@ class DeletedSegmentsTest {
     }
 
     private Wal open(long neededFrom) throws IOException {
-        return Wal.open(directory, options(64, SyncPolicy.EVERYSEC, boot), () -> 5, neededFrom, 3, () -> Logs.ID);
+        return Wal.open(
+                directory,
+                options(64, SyncPolicy.EVERYSEC, boot),
+                () -> 5,
+                neededFrom,
+                3,
+                () -> Logs.ID,
+                TornBytes.DISCARD);
     }
 
     /** Deletes files of segments, as {@code rm} does with a pattern. */

@@ -223,7 +223,14 @@ class HistoryTest {
 
     @Test
     void baseStreamDbAppliesUntilARecordChangesIt() throws IOException {
-        try (Wal wal = Wal.open(directory, Logs.options(64, SyncPolicy.NO, "boot"), () -> 77, 500, 9, () -> Logs.ID)) {
+        try (Wal wal = Wal.open(
+                directory,
+                Logs.options(64, SyncPolicy.NO, "boot"),
+                () -> 77,
+                500,
+                9,
+                () -> Logs.ID,
+                TornBytes.DISCARD)) {
             assertEquals(9, wal.streamDbAt(500));
             assertEquals(77, wal.millisAt(500));
             wal.append(Logs.bytes("x"), 2, 78);

@@ -288,12 +288,20 @@ public final class Generation implements Closeable {
             throws IOException {
         Path path = data.wal(name);
         LocalFiles.createDirectories(path);
-        return openWal(path, options, base, baseDb, () -> newLogId);
+        return openWal(data, path, options, base, baseDb, () -> newLogId);
     }
 
-    private static Wal openWal(Path path, EngineOptions options, long base, int baseDb, Supplier<String> newLogId)
+    private static Wal openWal(
+            DataDirectory data, Path path, EngineOptions options, long base, int baseDb, Supplier<String> newLogId)
             throws IOException {
-        return Wal.open(FsDirectory.open(path), options.wal(), options.clock()::wallMillis, base, baseDb, newLogId);
+        return Wal.open(
+                FsDirectory.open(path),
+                options.wal(),
+                options.clock()::wallMillis,
+                base,
+                baseDb,
+                newLogId,
+                LostWrites.ofTornTail(data));
     }
 
     /** Validates the store and the WAL read-only. Opening either modifies its files, so both are checked first. */
@@ -441,7 +449,7 @@ public final class Generation implements Closeable {
             DataDirectory data, EngineOptions options, String name, long base, int baseDb, WalIdentity next)
             throws IOException {
         Path renewed = emptyLog(data, name);
-        try (Wal fresh = openWal(renewed, options, base, baseDb, next::id)) {
+        try (Wal fresh = openWal(data, renewed, options, base, baseDb, next::id)) {
             fresh.identity(next);
         }
         retireLog(data, name);
@@ -463,7 +471,7 @@ public final class Generation implements Closeable {
         takeRenewedLog(data, name);
         requirePart(data, data.wal(name));
         LocalFiles.sync(data.generation(name)); // an earlier attempt may have failed between the rename and its sync
-        return openWal(data.wal(name), options, 0, -1, options.newId());
+        return openWal(data, data.wal(name), options, 0, -1, options.newId());
     }
 
     /**

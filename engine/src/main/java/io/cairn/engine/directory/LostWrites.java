@@ -6,6 +6,8 @@ import io.cairn.engine.replay.WalTail;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.platform.files.OpenFile;
+import io.cairn.wal.TornBytes;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalIdentity;
 import io.cairn.wal.WalReader;
@@ -39,6 +41,8 @@ import org.slf4j.LoggerFactory;
  * <p>If the primary does not report its replication ids, the point of divergence is unknown. The file then holds the
  * most recent writes, some of which the primary may have, and its name starts with {@value #UNVERIFIED}.
  *
+ * <p>The name of a file with the bytes of a torn WAL tail starts with {@value #TORN}. Parts of it are not valid RESP.
+ *
  * <p><i>Confined to the calling thread.</i>
  */
 public final class LostWrites implements WalTail.Changes, Closeable {
@@ -47,9 +51,10 @@ public final class LostWrites implements WalTail.Changes, Closeable {
     private static final long UNVERIFIED_MAX_BYTES = 64 << 20;
     private static final String UNVERIFIED = "unverified-";
     private static final String UNCOMMITTED = "uncommitted-";
+    private static final String TORN = "torn-";
     private static final String SUFFIX = ".resp";
-    private static final Pattern NAME =
-            Pattern.compile("(?:" + UNVERIFIED + "|" + UNCOMMITTED + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
+    private static final Pattern NAME = Pattern.compile(
+            "(?:" + UNVERIFIED + "|" + UNCOMMITTED + "|" + TORN + ")?[0-9]+-([0-9]{1,18})-(.+)\\" + SUFFIX);
 
     private final DataDirectory data;
     private final Path directory;
@@ -79,7 +84,37 @@ public final class LostWrites implements WalTail.Changes, Closeable {
 
     /** Returns whether one of the {@link #files} may have writes that a client has seen acknowledged. */
     public static boolean needsReview(Path file) {
-        return !String.valueOf(file.getFileName()).startsWith(UNCOMMITTED);
+        return !isTorn(file) && !String.valueOf(file.getFileName()).startsWith(UNCOMMITTED);
+    }
+
+    /** Returns whether one of the {@link #files} has the bytes of a torn tail instead of complete commands. */
+    public static boolean isTorn(Path file) {
+        return String.valueOf(file.getFileName()).startsWith(TORN);
+    }
+
+    /** Saves the bytes that recovery truncates. A failure, such as a full disk, does not prevent the start. */
+    static TornBytes ofTornTail(DataDirectory data) {
+        return (id, position, segment, offset) -> {
+            try (LostWrites writes = new LostWrites(data)) {
+                long bytes = writes.copy(segment, offset);
+                Path file = writes.publish(TORN, id, position, position + bytes);
+                LOG.warn("saved the torn WAL tail id={} offset={} bytes={} file={}", id, position, bytes, file);
+            } catch (IOException e) {
+                LOG.error("failed to save the torn WAL tail id={} offset={}", id, position, e);
+            }
+        };
+    }
+
+    /** Copies a file from an offset to its end, and returns the number of bytes. */
+    private long copy(OpenFile from, long offset) throws IOException {
+        OutputStream to = open();
+        ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
+        long size = from.size();
+        for (long at = offset; at < size; at += buffer.limit()) {
+            from.readFully(buffer.clear().limit((int) Math.min(BUFFER_BYTES, size - at)), at);
+            to.write(buffer.array(), 0, buffer.limit());
+        }
+        return size - offset;
     }
 
     /**
@@ -219,7 +254,7 @@ public final class LostWrites implements WalTail.Changes, Closeable {
         try (Stream<Path> files = Files.list(directory)) {
             for (Path file : files.toList()) {
                 Matcher name = NAME.matcher(file.getFileName().toString());
-                if (name.matches()) {
+                if (name.matches() && !isTorn(file)) {
                     long last = Long.parseLong(name.group(1));
                     if (last <= end && identity.isValid(name.group(2), last)) {
                         LOG.info("deleting the saved writes of a rollback that did not complete file={}", file);

@@ -4,6 +4,7 @@ import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.LostWrites;
 import io.cairn.engine.directory.ReplacedNote;
 import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.RetentionClock;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -22,7 +23,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The retention of replaced data: the generations in {@code replaced/} and the files in {@code cut-off/}.
  *
- * <p>Each is removed when its modification time is older than the retention, except for a file that needs a review.
+ * <p>Each is removed when its modification time is older than the retention on the {@link RetentionClock}, unless it needs a review.
  * When disk space is needed, or there are more than {@value #MAX_COPIES} copies beside the newest, the least valuable data
  * goes first: what needs no review, oldest first, then the copy with the fewest keys, and last the files that need a review.
  * A later copy therefore never displaces a fuller one that needs a review.
@@ -62,6 +63,7 @@ public final class ReplacedData {
 
     private final DataDirectory data;
     private final Clock clock;
+    private final RetentionClock retentionClock;
     private final long startedMillis; // monotonic
     private final Set<Path> failing = new HashSet<>(); // guarded by this
     private volatile List<Item> leastValuableFirst = List.of();
@@ -71,6 +73,7 @@ public final class ReplacedData {
     ReplacedData(DataDirectory data, Clock clock) {
         this.data = data;
         this.clock = clock;
+        this.retentionClock = new RetentionClock(clock);
         this.startedMillis = clock.monotonicMillis();
     }
 
@@ -115,8 +118,9 @@ public final class ReplacedData {
     /** Removes what is older than the retention, and the copies beyond their limit. */
     synchronized void expire() {
         long retention = retentionMillis;
+        long nowMillis = retentionClock.millis(retention);
         for (Item item : list()) {
-            if (retention > 0 && ageMillis(item) >= retention && !(item.isFile() && needsReview(item))) {
+            if (retention > 0 && ageMillis(item, nowMillis) >= retention && !needsReview(item)) {
                 remove(item, "retention");
             }
         }
@@ -130,8 +134,8 @@ public final class ReplacedData {
                 .forEach(item -> remove(item, "too_many"));
     }
 
-    private long ageMillis(Item item) {
-        long age = clock.wallMillis() - item.modifiedMillis();
+    private long ageMillis(Item item, long nowMillis) {
+        long age = nowMillis - item.modifiedMillis();
         return item.isFile() ? Math.min(age, clock.monotonicMillis() - startedMillis) : age;
     }
 

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.threads.Threads;
+import io.cairn.platform.time.RetentionClock;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalOptions;
 import java.io.IOException;
@@ -26,6 +27,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The retention time also applies while little is written. The active segment is sealed once its first record has a
  * part of that age, and the rows are flushed as soon as a restart would need an expired segment.
+ *
+ * <p>When writes pause, the WAL {@linkplain Wal#recordDurable records how far it is durable}.
  *
  * <p>When disk space runs low, segments that are no longer needed are deleted before writes are refused.
  *
@@ -48,6 +51,9 @@ final class WalRetentionTask {
 
     private static final long MIN_SEGMENT_AGE_MILLIS = TimeUnit.SECONDS.toMillis(1);
 
+    /** Longer than the period of {@code appendfsync everysec}, so that steady writes cause no further syncs. */
+    private static final long PAUSE_MILLIS = TimeUnit.SECONDS.toMillis(2);
+
     /** The first record of an active segment. */
     private record FirstRecord(Wal wal, long position, long millis) {}
 
@@ -57,6 +63,8 @@ final class WalRetentionTask {
     private final FreeSpace space;
     private final RetentionClock retentionClock;
     private long flushedMillis;
+    private long seenDurable = -1;
+    private long seenDurableMillis; // monotonic
     private final AtomicBoolean keeping = new AtomicBoolean();
     private volatile long notBeforeNanos;
     private boolean isRetaining = true;
@@ -157,6 +165,9 @@ final class WalRetentionTask {
             long freedBytes = retainOldRows(keyspace, missingBytes > 0);
             wal.retain(
                     retentionClock.millis(wal.retentionMillis()), Math.max(0, missingBytes - freedBytes), committed());
+            if (haveSyncsPaused(wal)) {
+                wal.recordDurable();
+            }
             isRetaining = true;
         } catch (IOException e) {
             if (context.keyspace() != keyspace) {
@@ -166,10 +177,22 @@ final class WalRetentionTask {
                 throw e;
             }
             if (isRetaining) { // deleting needs some free space too; other tasks continue meanwhile
-                LOG.warn("failed to delete old WAL segments; will retry reason=\"{}\"", e.toString());
+                LOG.warn(
+                        "failed to delete old WAL segments or to update the WAL's metadata; will retry reason=\"{}\"",
+                        e.toString());
             }
             isRetaining = false;
         }
+    }
+
+    private boolean haveSyncsPaused(Wal wal) {
+        long now = context.clock().monotonicMillis();
+        long durable = wal.durable();
+        if (durable != seenDurable) {
+            seenDurable = durable;
+            seenDurableMillis = now;
+        }
+        return now - seenDurableMillis >= PAUSE_MILLIS;
     }
 
     /** Old rows give up their space before the WAL does. Returns the bytes that were freed. */

@@ -12,6 +12,7 @@ import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.RetentionClock;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.Manifest;
@@ -85,6 +86,7 @@ public final class BackupService implements AutoCloseable {
     private final Configuration configuration;
     private final Engine engine;
     private final Clock clock;
+    private final RetentionClock retentionClock;
     private final TransferTimeout timeout;
     private final String version;
     private final Path workDir;
@@ -123,6 +125,7 @@ public final class BackupService implements AutoCloseable {
         this.configuration = configuration;
         this.engine = engine;
         this.clock = engine.clock();
+        this.retentionClock = new RetentionClock(clock);
         this.watch = engine.context().scheduler().task("backup-watch", POLL_MILLIS, this::watch);
         this.timeout = TransferTimeout.of(clock, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         this.version = version;
@@ -233,6 +236,7 @@ public final class BackupService implements AutoCloseable {
             LOG.warn("WAL archiving is stalled reason=\"{}\"", stall);
         }
         wasStalled = stall != null;
+        expiredMillis(); // lets the retention clock notice a step before the next pruning
         if (isDue(archiver) && idle.tryAcquire()) {
             startBase(this::takeDue);
         }
@@ -365,7 +369,7 @@ public final class BackupService implements AutoCloseable {
         int keep = configuration.count(BackupDirectives.BACKUP_KEEP);
         if (keep > 0 && destination instanceof ArchiveDestination readable) {
             try {
-                Pruning pruned = Pruning.run(readable.archive(), keep, clock.wallMillis() - keepMillis(keep));
+                Pruning pruned = Pruning.run(readable.archive(), keep, expiredMillis());
                 if (pruned.bases() > 0) {
                     LOG.info("pruned the archive bases={} bytes={}", pruned.bases(), pruned.bytes());
                 }
@@ -380,9 +384,15 @@ public final class BackupService implements AutoCloseable {
         }
     }
 
-    /** The minimum age of a pruned base backup, so that unscheduled ones do not shorten the retention period. */
-    private long keepMillis(int keep) {
-        return (long) (1000.0 * keep * configuration.number(BackupDirectives.BACKUP_INTERVAL));
+    /**
+     * Returns the time up to which base backups are old enough to be pruned. Unscheduled ones therefore do not shorten the
+     * retention period.
+     */
+    private long expiredMillis() {
+        long retentionMillis = (long) (1000.0
+                * configuration.count(BackupDirectives.BACKUP_KEEP)
+                * configuration.number(BackupDirectives.BACKUP_INTERVAL));
+        return retentionClock.millis(retentionMillis) - retentionMillis;
     }
 
     // ---- purges

@@ -174,7 +174,8 @@ public final class Directives {
             .directive(Kind.INTEGER, "replaced-data-retention-seconds", "604800")
             .range(0, Integer.MAX_VALUE)
             .shared()
-            .doc("Age at which the data in replaced/ and cut-off/ is removed; 0 for no age limit.");
+            .doc(
+                    "Age at which the data in replaced/ and cut-off/ is removed, unless it needs a review; 0 for no age limit.");
     public static final Directive SCRUB_PERIOD = WAL_AND_DURABILITY
             .directive(Kind.INTEGER, "scrub-period-seconds", "604800")
             .range(0, Integer.MAX_VALUE)

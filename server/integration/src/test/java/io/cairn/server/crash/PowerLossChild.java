@@ -52,7 +52,9 @@ final class PowerLossChild {
         DataDirectory data = DataDirectory.unlocked(engine.options().directory());
         List<Long> cutOffBytes = new ArrayList<>();
         for (Path file : LostWrites.files(data)) {
-            cutOffBytes.add(Files.size(file));
+            if (!LostWrites.isTorn(file)) {
+                cutOffBytes.add(Files.size(file));
+            }
         }
         cutOffBytes.sort(null);
         return "keys=" + contents.values().keySet() + " values="

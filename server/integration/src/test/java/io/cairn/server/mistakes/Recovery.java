@@ -2,6 +2,7 @@ package io.cairn.server.mistakes;
 
 import com.google.gson.JsonElement;
 import com.google.gson.JsonObject;
+import io.cairn.engine.directory.LostWrites;
 import io.cairn.server.crash.Directories;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
@@ -168,7 +169,7 @@ final class Recovery {
     private Set<String> replayCutOff(Machine machine) throws IOException {
         Set<String> found = new HashSet<>();
         for (Path file : machine.list("cut-off")) {
-            if (file.toString().endsWith(".resp")) {
+            if (file.toString().endsWith(".resp") && !LostWrites.isTorn(file)) {
                 found.addAll(pipe(file));
             }
         }

@@ -119,7 +119,7 @@ final class ReplicationProblems {
             found.warning(
                     "data_replaced",
                     "This node has discarded data that no other node may have.",
-                    "The former data is in replaced/ of its data directory, until replaced-data-retention-seconds have passed. Move it elsewhere and start a server on it, or delete it.");
+                    "The former data is in replaced/ of its data directory, and stays there unless the disk space is needed. Move it elsewhere and start a server on it, or delete it.");
         }
     }
 

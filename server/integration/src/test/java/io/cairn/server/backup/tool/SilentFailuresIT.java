@@ -218,6 +218,24 @@ final class SilentFailuresIT {
     }
 
     @Test
+    void aWallClockThatJumpsForwardPrunesNoBaseBackup() throws IOException {
+        TestClock clock = TestClock.running();
+        try (RunningServer server = RunningServer.start(
+                        clock, "--archive-dir", archive.toString(), "--backup-interval", "3600", "--backup-keep", "1");
+                RespClient client = new RespClient(server.port())) {
+            awaitArchived(client);
+            server.scheduler().runRound("backup-watch");
+            clock.advance(1_000_000);
+            clock.stepWall(100_000_000);
+            client.succeed("SET", "a", "1");
+            ToolRun.succeed("take", "-p", server.port());
+            try (Stream<Path> bases = Files.list(archive.resolve("bases"))) {
+                assertEquals(2, bases.count());
+            }
+        }
+    }
+
+    @Test
     void everySubcommandHasHelp() {
         for (String name : List.of(
                 "take", "flush", "claim", "key", "list", "verify", "prune", "show", "restore", "export", "follow")) {

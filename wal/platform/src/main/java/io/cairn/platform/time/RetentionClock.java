@@ -1,24 +1,23 @@
-package io.cairn.engine.maintenance;
+package io.cairn.platform.time;
 
-import io.cairn.platform.time.Clock;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The time with which the timestamps of the WAL are compared. It differs from the wall time in two cases, in which the WAL would
- * otherwise expire before its readers could get it:
+ * The time with which the timestamps of retained data are compared, such as those of the WAL and of base backups. It differs from
+ * the wall time in two cases, in which the data would otherwise expire early:
  *
  * <ul>
- *   <li>It follows a forward step of the wall clock only after the retention time. All records from before the step have really
- *       expired by then, and no later record has.
+ *   <li>It follows a forward step of the wall clock only after the retention time. All data from before the step has really
+ *       expired by then, and no later data has.
  *   <li>Nothing expires just after a start, so that replicas and consumers can resume after a long downtime, and a clock that was
  *       wrong at boot can be corrected.
  * </ul>
  *
- * <p><i>Confined to the wal-retention thread.</i>
+ * <p><i>Thread-safe.</i>
  */
-final class RetentionClock {
+public final class RetentionClock {
     private static final long MAX_GRACE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     /** The divisor that keeps the grace period short in relation to a short retention time. */
@@ -31,12 +30,12 @@ final class RetentionClock {
     private final Deque<Skew> skews = new ArrayDeque<>(); // ascending in both components
     private long startedMillis; // monotonic; 0 until the first call, which follows the recovery
 
-    RetentionClock(Clock clock) {
+    public RetentionClock(Clock clock) {
         this.clock = clock;
     }
 
     /** Returns the time in Unix milliseconds, or 0 while nothing may expire. Call it regularly, so that it notices the steps. */
-    long millis(long retentionMillis) {
+    public synchronized long millis(long retentionMillis) {
         long wall = clock.wallMillis();
         long now = clock.monotonicMillis();
         while (!skews.isEmpty() && skews.getLast().millis() >= wall - now) {
