@@ -24,6 +24,9 @@ public interface RdbEvents {
      */
     default void databaseSize(int db, long keys, long expires) {}
 
+    /** The keys of a hash slot follow, so the writer is a cluster node. Cairn and Redis 7.0 write no such record. */
+    default void slotRecord() {}
+
     /**
      * A key that ends at {@code position} was passed to the sink. {@link RdbReader#resumeAfter} can resume from there.
      */

@@ -135,6 +135,7 @@ public final class RdbReader {
                     source.length();
                     source.length();
                     source.length();
+                    events.slotRecord();
                 }
                 case RdbCodes.OPCODE_EOF -> {
                     verifyChecksum();
@@ -280,6 +281,9 @@ public final class RdbReader {
             } catch (IllegalArgumentException e) {
                 throw source.corrupt(String.valueOf(e.getMessage()));
             }
+        }
+        if (name.equals("slot-info")) { // Valkey's form of OPCODE_SLOT_INFO
+            events.slotRecord();
         }
         events.aux(name, value);
     }

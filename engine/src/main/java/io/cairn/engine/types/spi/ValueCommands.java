@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 
 /**
  * Builds the commands that recreate the parts of one value on another server. MIGRATE and atomic slot migration both
@@ -19,6 +20,9 @@ import java.util.UUID;
  * <p><i>Immutable.</i>
  */
 public final class ValueCommands {
+    private static final Pattern TEMPORARY_START = Pattern.compile("\\{[0-9]+}[0-9a-f-]{36}:");
+    private static final int TEMPORARY_START_BYTES = 64;
+
     /** The field and the value of a stream entry that exists only until other commands have referred to its ID. */
     public static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
 
@@ -48,6 +52,12 @@ public final class ValueCommands {
                 .put(start)
                 .put(key)
                 .array();
+    }
+
+    /** Whether a name has the form of a {@link #temporaryName}. */
+    public static boolean isTemporaryName(byte[] name) {
+        String start = new String(name, 0, Math.min(name.length, TEMPORARY_START_BYTES), StandardCharsets.US_ASCII);
+        return TEMPORARY_START.matcher(start).lookingAt();
     }
 
     /**

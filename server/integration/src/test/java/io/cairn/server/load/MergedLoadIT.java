@@ -14,6 +14,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.Latin1;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.HaltingTool;
@@ -28,11 +29,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs {@code cairn load} and {@code cairn rdb diff} on the dump files of several shards. */
 final class MergedLoadIT {
@@ -282,6 +286,36 @@ final class MergedLoadIT {
         load("--partial", first, second).exited(0);
         load("--replace", first, second, third).exited(0);
         saved(6000);
+    }
+
+    @Test
+    void refusesASingleShardUnlessAClusterNodeGetsIt() throws IOException {
+        Path shard = shard("0-8191");
+        load(shard).exited(1).assertOneLine("-16383", "--partial");
+        try (RunningServer server = RunningServer.start()) {
+            CommandRun.of("load", "--to-server", "-p", server.port(), shard)
+                    .exited(1)
+                    .assertOneLine("--partial");
+        }
+        load("--partial", shard).exited(0);
+        Path config = Files.writeString(directory.resolve("conf"), "cluster-enabled yes\n");
+        CommandRun.of("load", "--config", config, "--dir", directory.resolve("node"), shard)
+                .exited(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void refusesASmallShardThatHasSlotRecords(boolean isOfValkey) throws IOException {
+        ByteArrayOutputStream file = new ByteArrayOutputStream();
+        file.writeBytes(Latin1.bytes("REDIS0011" + (isOfValkey ? "\u00fa\11slot-info\0050,1,0" : "\u00f4\0\1\0")));
+        IntStream.range(0, 300)
+                .mapToObj(i -> "key:" + i)
+                .filter(key -> KeySlot.of(bytes(key)) < 10_000)
+                .forEach(key -> file.writeBytes(Latin1.bytes("\0" + (char) key.length() + key + "\1v")));
+        file.writeBytes(Latin1.bytes("\u00ff" + "\0".repeat(Long.BYTES)));
+        Path shard = Files.write(directory.resolve("small.rdb"), file.toByteArray());
+        load(shard).exited(1).assertOneLine("-16383", "--partial");
+        load(shard, shard).exited(1).assertOneLine("-16383", "--partial");
     }
 
     @Test

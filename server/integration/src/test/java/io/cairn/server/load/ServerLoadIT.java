@@ -10,6 +10,8 @@ import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.engine.rows.RowLimits;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.load.Tripwire.Then;
 import io.cairn.server.tool.Console;
@@ -43,6 +45,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Tag;
@@ -318,6 +321,116 @@ final class ServerLoadIT {
                 .exited(2)
                 .assertOneLine("--port needs --to-server");
         assertFalse(Files.exists(directory));
+    }
+
+    private Path text(String name, String content) throws IOException {
+        return Files.writeString(testbed.directory().resolve(name), content);
+    }
+
+    private static String resp(String... commands) {
+        return Stream.of(commands)
+                .map(command -> new String(RequestEncoder.encode(command.split(" ")), UTF_8))
+                .collect(Collectors.joining());
+    }
+
+    @Test
+    void replacesKeysWithThoseOfACommandFileOnlyIfTheyAreKnownToBeWhole() throws IOException {
+        Node target = server();
+        target.text("HSET", "user", "name", "Ada");
+        String offset = target.field("master_repl_offset");
+        String updates = resp("SELECT 0", "HSET user plan gold");
+        Path inline = text("updates.txt", "HSET user plan gold\n");
+        Path increment = text("a.aof.1.incr.aof", updates);
+        for (Path file : List.of(
+                inline,
+                increment,
+                text("updates.resp", updates),
+                text("piped.aof", resp("HSET user plan gold")),
+                text("ttl.resp", resp("SELECT 0", "PEXPIREAT user 1")))) {
+            assertFails(load(target.port(), "--existing", "replace", file), file + " is a command file");
+        }
+        assertFails(load(target.port(), "--existing", "replace", strings("dump", 1), inline), "--whole-keys");
+        assertEquals(offset, target.field("master_repl_offset"));
+
+        Path base = text("a.aof.1.base.aof", resp("SELECT 0", "SET other 1"));
+        Path manifest =
+                text("a.aof.manifest", "file a.aof.1.base.aof seq 1 type b\nfile a.aof.1.incr.aof seq 1 type i\n");
+        for (List<?> accepted : List.of(
+                List.of("--whole-keys", inline),
+                List.of(text("appendonly.aof", updates)),
+                List.of(base, increment),
+                List.of(manifest))) {
+            target.text("HSET", "user", "name", "Ada");
+            load(
+                            target.port(),
+                            Stream.concat(Stream.of("--existing", "replace"), accepted.stream())
+                                    .toArray())
+                    .exited(0);
+            assertEquals("[plan, gold]", target.text("HGETALL", "user"), accepted::toString);
+        }
+    }
+
+    @Test
+    void replacesKeysWithThoseOfAnExport() throws IOException {
+        Node source = server();
+        source.text("SET", "small", "new");
+        for (int i = 1; i <= 5; i++) {
+            source.text("XADD", "large", i, "field", "x".repeat(1 << 20));
+        }
+        source.text("XGROUP", "CREATE", "large", "group", 0);
+        source.text("EXPIRE", "large", 3600);
+        Path file = testbed.directory().resolve("export.resp");
+        CommandRun.of("backup", "export", "-p", source.port(), "--commands", file)
+                .exited(0);
+        Node target = server();
+        target.text("MSET", "small", "old", "large", "old");
+        load(target.port(), "--existing", "replace", file).exited(0);
+        assertEquals("new", target.text("GET", "small"));
+        assertEquals("5", target.text("XLEN", "large"));
+    }
+
+    @Test
+    void refusesANameBeyondTheLimitBeforeItFlushes() throws IOException {
+        Node target = server();
+        target.text("SET", "old", 1);
+        String longest = "n".repeat(RowLimits.KEY_BYTES_MAX);
+        Path longKey = dump("key", out -> {
+            out.string(0, bytes("harmless"), -1, bytes("v"));
+            out.string(0, bytes(longest + "n"), -1, bytes("v"));
+        });
+        assertFails(load(target.port(), "--existing", "flush", longKey), "the name of the key nnn");
+        byte[] half = new byte[RowLimits.KEY_BYTES_MAX / 2];
+        Path longConsumer = dump("consumer", out -> {
+            out.begin(0, bytes("s"), -1, ValueType.STREAM, 0);
+            out.part(new StreamPart.Head(0, true, false));
+            out.part(new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, 1));
+            out.part(new StreamPart.Group(half, StreamId.ZERO, 0, 0));
+            out.part(new StreamPart.Consumers(1));
+            out.part(new StreamPart.Consumer(half, 1, 1, 0));
+            out.end();
+        });
+        assertFails(load(target.port(), "--existing", "flush", longConsumer), "the name of the key s,");
+        assertEquals("[old]", target.text("KEYS", "*"));
+
+        load(target.port(), "--existing", "flush", dump("fits", out -> out.string(0, bytes(longest), -1, bytes("v"))))
+                .exited(0);
+        assertEquals("v", target.text("GET", longest));
+    }
+
+    @Test
+    void aFlushKeepsTheSearchIndexes() throws IOException {
+        Node target = server();
+        target.text("FT.CREATE", "idx", "SCHEMA", "title", "TEXT");
+        target.text("HSET", "old", "title", "word");
+        target.text("EVAL", "for i = 1, 5000 do redis.call('SET', 'filler:' .. i, i) end return 1", 0);
+        Path file = text("new", "HSET new title word\n");
+        target.text((Object[]) "ACL SETUSER loader on >secret +@all ~new ~filler:* ~cairn:load*".split(" "));
+        assertFails(load(target.port(), "--existing", "flush", "--user", "loader", "-a", "secret", file), "~*");
+        assertEquals("5001", target.text("DBSIZE"));
+
+        load(target.port(), "--existing", "flush", file).exited(0);
+        assertEquals("[new]", target.text("KEYS", "*"));
+        assertEquals("[1, new]", target.text("FT.SEARCH", "idx", "word", "NOCONTENT"));
     }
 
     @Test

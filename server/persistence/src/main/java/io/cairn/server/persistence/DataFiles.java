@@ -100,7 +100,7 @@ public record DataFiles(Path named, List<Path> files) {
     }
 
     /** Like {@link #at}, but also accepts a compressed dump file, which only {@link DumpMerge} can read. */
-    private static DataFiles given(Path path) throws IOException {
+    static DataFiles given(Path path) throws IOException {
         Path file = path.toAbsolutePath().normalize();
         if (!Files.isRegularFile(file)) {
             return at(file);

@@ -6,7 +6,6 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.entry.IndexDefinition;
-import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.offline.LoadSteps;
 import io.cairn.platform.files.ExternalSort;
 import io.cairn.snapshot.digest.Difference;
@@ -221,11 +220,8 @@ public final class DumpMerge implements InitialData {
 
     /** A resumed load has been accepted before, and a failure here would discard its progress. */
     private void requireAllShards() throws IOException {
-        BitSet missing = coverage.missingSlots();
-        if (!missing.isEmpty() && !rules.allowsMissingShards && steps.position() == 0) {
-            throw new IOException(
-                    "no file has a key in the slots " + SlotRanges.text(missing).replace(' ', ',')
-                            + ", so a shard of the cluster is probably missing; add its file, or load these files with --partial");
+        if (!rules.allowsMissingShards && steps.position() == 0) {
+            coverage.requireAllShards();
         }
     }
 
@@ -297,6 +293,11 @@ public final class DumpMerge implements InitialData {
         @Override
         public void aux(String name, byte[] value) {
             isAppendOnly |= RdbEvents.announcesCommands(name, value);
+        }
+
+        @Override
+        public void slotRecord() {
+            coverage.slotRecord();
         }
 
         @Override

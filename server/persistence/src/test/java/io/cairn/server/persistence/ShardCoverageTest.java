@@ -50,6 +50,7 @@ class ShardCoverageTest {
             })
     void missesNothingInCompleteFiles(String format) {
         for (int keys : KEYS) {
+            assertEquals(new BitSet(), missing(format, keys, (_, _) -> 0), keys + " keys in one file");
             for (int files : SHARDS) {
                 String input = keys + " keys in " + files + " files";
                 assertEquals(new BitSet(), missing(format, keys, (_, slot) -> shard(slot, files)), input);
@@ -88,7 +89,25 @@ class ShardCoverageTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
-    void acceptsAnySingleShard(int only) {
-        assertEquals(new BitSet(), missing("key:%d", 10_000, (_, slot) -> shard(slot, 3) == only ? 0 : ABSENT));
+    void findsTheShardsThatASingleOneLacks(int only) {
+        BitSet missing = missing("key:%d", 10_000, (_, slot) -> shard(slot, 3) == only ? 0 : ABSENT);
+        assertTrue(IntStream.range(0, KeySlot.COUNT).allMatch(slot -> shard(slot, 3) == only || missing.get(slot)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {150, 1000, 10_000})
+    void needsFewKeysIfTheFilesHaveSlotRecords(int keys) {
+        ShardCoverage coverage = new ShardCoverage();
+        coverage.slotRecord();
+        for (int file = 0; file < 3; file++) {
+            assertEquals(file > 0, coverage.missingSlots().get(KeySlot.COUNT - 1), file + " files");
+            for (int i = 0; i < keys; i++) {
+                byte[] key = ("key:" + i).getBytes(US_ASCII);
+                if (shard(KeySlot.of(key), 3) == file) {
+                    coverage.add(file, key);
+                }
+            }
+        }
+        assertEquals(new BitSet(), coverage.missingSlots());
     }
 }

@@ -76,6 +76,7 @@ final class KeyCounts extends EntrySink.Discarding {
     private long lastFieldMillis;
     private long longestBytes;
     private byte[] longestKey = {};
+    private int longestNameBytes;
 
     KeyCounts(long nowMillis) {
         this.nowMillis = nowMillis;
@@ -122,6 +123,15 @@ final class KeyCounts extends EntrySink.Discarding {
         return KeyText.of(longestKey);
     }
 
+    /** The length of the longest name of a key, or of a group, consumer, producer or message of a stream. */
+    int longestNameBytes() {
+        return longestNameBytes;
+    }
+
+    private void measureName(byte[] name) {
+        longestNameBytes = Math.max(longestNameBytes, name.length);
+    }
+
     private void measure(long bytes) {
         if (bytes > longestBytes) {
             longestBytes = bytes;
@@ -133,6 +143,7 @@ final class KeyCounts extends EntrySink.Discarding {
     public void begin(int db, byte[] name, long dueMillis, ValueType type, long count) {
         databases.set(db);
         key = name;
+        measureName(name);
         expireAtMillis = dueMillis;
         lastFieldMillis = NEVER;
     }
@@ -198,8 +209,13 @@ final class KeyCounts extends EntrySink.Discarding {
 
     @Override
     public void part(StreamPart part) {
-        if (part instanceof StreamPart.Entry entry) {
-            Arrays.stream(entry.words()).forEach(this::element);
+        switch (part) {
+            case StreamPart.Entry entry -> Arrays.stream(entry.words()).forEach(this::element);
+            case StreamPart.Group group -> measureName(group.name());
+            case StreamPart.Consumer consumer -> measureName(consumer.name());
+            case StreamPart.Producer producer -> measureName(producer.name());
+            case StreamPart.Message message -> measureName(message.name());
+            default -> {}
         }
     }
 

@@ -5,10 +5,13 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
+import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.offline.DirectoryLoad;
 import io.cairn.engine.offline.LoadSteps;
+import io.cairn.engine.rows.RowLimits;
+import io.cairn.engine.sizing.DryLoad;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
@@ -34,6 +37,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
@@ -151,6 +155,41 @@ final class LoadInput {
         counts.skippedExpired(
                 expiredInReplay + read(streams.collecting(counts), nowMillis, InputPosition.START, (bytes, db) -> {}));
         return counts;
+    }
+
+    /**
+     * Fails if a server would refuse a name. The limit applies to row keys, which can contain two names, so this builds
+     * the rows if any name comes near it.
+     */
+    void requireStorableNames(KeyCounts counts, long nowMillis) throws IOException {
+        if (counts.longestNameBytes() < RowLimits.KEY_BYTES_MAX / 4) {
+            return;
+        }
+        List<String> refused = new ArrayList<>();
+        DryLoad rows = new DryLoad(Limits.DEFAULT, false, new DryLoad.Listener() {
+            @Override
+            public boolean accepts(int db, byte[] name, long expireAtMillis) {
+                return refused.isEmpty();
+            }
+
+            @Override
+            public void loaded(DryLoad.Key key) {
+                // Only the refused keys matter.
+            }
+
+            @Override
+            public void nameTooLong(int db, byte[] name) {
+                refused.add(KeyText.of(name));
+            }
+        });
+        read(rows.sink(), nowMillis, InputPosition.START, (bytes, db) -> {});
+        rows.finish();
+        if (!refused.isEmpty()) {
+            throw new ToolException(
+                    "the name of the key " + refused.getFirst() + ", or of one of its groups or consumers, exceeds the"
+                            + " limit of " + RowLimits.KEY_BYTES_MAX + " bytes",
+                    "rename or delete it at the source, and save the file again");
+        }
     }
 
     private void replay() throws IOException {
@@ -316,6 +355,11 @@ final class LoadInput {
     @Nullable
     String reservedKey() {
         return reservedKey;
+    }
+
+    /** The options with which dump files are read. */
+    RdbReadOptions reading() {
+        return reading;
     }
 
     /** The directory for temporary files. */

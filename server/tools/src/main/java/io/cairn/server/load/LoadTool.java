@@ -20,13 +20,16 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.config.EngineSettings;
 import io.cairn.server.execution.Worker;
+import io.cairn.server.persistence.CommandFiles;
 import io.cairn.server.persistence.DataFiles;
 import io.cairn.server.persistence.DumpFile;
 import io.cairn.server.persistence.DumpMerge;
 import io.cairn.server.persistence.DumpPaths;
+import io.cairn.server.persistence.DumpReader;
 import io.cairn.server.persistence.FileLoad;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.persistence.Preference;
+import io.cairn.server.persistence.ShardCoverage;
 import io.cairn.server.replay.FileCommands;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
@@ -79,20 +82,23 @@ import picocli.CommandLine.Spec;
             "Several dump files, such as those of the shards of a cluster, are merged. They may be compressed with gzip,"
                     + " and a directory stands for the dump files in it. All are verified before anything is loaded. A key,"
                     + " function library or search index that differs between two of them is an error, unless --prefer is given."
-                    + " So is a long range of slots without keys, which suggests a missing shard, unless --partial is given.",
+                    + " So is a long range of slots without keys, which suggests a missing shard, unless --partial is given"
+                    + " or one file is loaded into the directory of a cluster node.",
             "",
             "Run the same command again to resume after an interruption. A server does not start on the directory"
                     + " until the load is complete.",
             "",
-            "--to-server verifies the files first, and replays commands in --temp-dir, so that it sends only keys, and"
-                    + " no functions or search indexes. It yields to clients, compaction and lagging replicas, and"
+            "--to-server verifies the files first. It runs their commands on an empty data set in --temp-dir, and sends"
+                    + " only the resulting keys, and no functions or search indexes. To apply updates and deletions to"
+                    + " existing keys, use redis-cli --pipe instead. The load yields to clients, compaction and lagging replicas, and"
                     + " continues after a failover. A cluster refuses --db and --swap. The key cairn:load records the"
                     + " progress. After --swap it stays with the old dataset, so that the same files are not swapped in"
                     + " twice. A second SWAPDB restores the old dataset.",
             "",
             "--to-server skips the keys cairn:load and cairn:load:{N} in the files. Its ACL user needs the"
                     + " key patterns of the data and ~cairn:load* +@read +@write +@connection +info +eval, and"
-                    + " +group|nodes in a group or +cluster|nodes in a cluster. These rules allow FLUSHALL and CLIENT"
+                    + " +group|nodes in a group or +cluster|nodes in a cluster. A flush keeps the search indexes,"
+                    + " and needs ~* if there are any. These rules allow FLUSHALL and CLIENT"
                     + " KILL, so give them to no tenant.",
             "",
             "A load of several files needs temporary space of about 60 bytes plus the name for each key."
@@ -170,6 +176,9 @@ public final class LoadTool implements Callable<Integer> {
     private final StepObserver steps;
     private volatile @Nullable ProgressLine progress;
 
+    /** Whether the files are being read an additional time, which would repeat their warnings. */
+    private volatile boolean isRereading;
+
     /** Creates the command. */
     public LoadTool(Console console, StepObserver steps) {
         this.console = console;
@@ -184,7 +193,7 @@ public final class LoadTool implements Callable<Integer> {
         log.addAppender(warnings);
         try {
             if (toServer) {
-                loadIntoServer(() -> log.detachAppender(warnings));
+                loadIntoServer();
             } else {
                 load(directoryConfiguration());
             }
@@ -261,12 +270,17 @@ public final class LoadTool implements Callable<Integer> {
                 data.identity() + (isMerge ? "--prefer " + preference.name().toLowerCase(Locale.ROOT) : "");
         EngineOptions options = new EngineSettings(configuration).options();
         RdbReadOptions reading = new DumpFile(configuration, options.clock()).readOptions();
+        // The file of one shard is what a cluster node is meant to get.
+        DumpMerge.Rules merging =
+                new DumpMerge.Rules(preference, isPartial || (options.slots() && (!isMerge || paths.size() == 1)));
+        checkSingleDump(data, merging, reading);
         try (DirectoryLoad into = DirectoryLoad.open(options, input, replaces, keepMillis, steps)) {
             Loading loading = new Loading(options.clock());
             Skipped skipped = isMerge
                     ? merge(
                             data,
                             options.slots() ? reading.withDatabases(1) : reading,
+                            merging,
                             options.directory(),
                             loading,
                             into)
@@ -288,13 +302,25 @@ public final class LoadTool implements Callable<Integer> {
         }
     }
 
-    private DumpMerge.Rules merging() {
-        return new DumpMerge.Rules(preference, isPartial);
+    /** A merge looks for a missing shard itself. */
+    private void checkSingleDump(DataFiles data, DumpMerge.Rules merging, RdbReadOptions reading) throws IOException {
+        Path first = data.files().getFirst();
+        if (!merging.allowsMissingShards() && !DumpMerge.isNeeded(data) && new DumpReader(first).isDump()) {
+            isRereading = true;
+            ShardCoverage.requireAllShards(first, reading);
+            isRereading = false;
+        }
     }
 
-    private Skipped merge(DataFiles data, RdbReadOptions reading, Path temporary, Loading loading, DirectoryLoad into)
+    private Skipped merge(
+            DataFiles data,
+            RdbReadOptions reading,
+            DumpMerge.Rules merging,
+            Path temporary,
+            Loading loading,
+            DirectoryLoad into)
             throws IOException {
-        DumpMerge merge = new DumpMerge(data, reading, merging(), temporary, loading, into);
+        DumpMerge merge = new DumpMerge(data, reading, merging, temporary, loading, into);
         LoadProgress loaded = new LoadProgress(into, loading);
         run(
                 merge,
@@ -323,9 +349,16 @@ public final class LoadTool implements Callable<Integer> {
                 "fix the file, or use --skip-errors to skip failing commands");
     }
 
-    /** @param verified runs before the files are read again, which would repeat their warnings */
-    private void loadIntoServer(Runnable verified) throws IOException {
-        DataFiles data = DataFiles.all(DumpPaths.expand(files, this::say));
+    private void loadIntoServer() throws IOException {
+        List<Path> paths = DumpPaths.expand(files, this::say);
+        DataFiles data = DataFiles.all(paths);
+        Path commands = server.refusesCommandFiles() ? CommandFiles.first(paths) : null;
+        if (commands != null) {
+            throw new ToolException(
+                    commands + " is a command file, and --existing replace would send the keys that it creates in an"
+                            + " empty database, instead of updating or deleting existing ones",
+                    "apply updates with redis-cli --pipe, or add --whole-keys if the file defines each key completely");
+        }
         Configuration configuration = configuration();
         Path temporary = Files.createTempDirectory(server.temporary(), "cairn-load-");
         Interruption interruption = Interruption.runs(() -> {
@@ -337,14 +370,16 @@ public final class LoadTool implements Callable<Integer> {
             }
         });
         try (interruption) {
-            LoadInput input = new LoadInput(data, configuration, rules(), merging(), temporary);
-            report(Threads.call("load", Worker.STACK_BYTES, () -> send(input, verified)));
+            DumpMerge.Rules merging = new DumpMerge.Rules(preference, isPartial);
+            LoadInput input = new LoadInput(data, configuration, rules(), merging, temporary);
+            checkSingleDump(data, merging, input.reading());
+            report(Threads.call("load", Worker.STACK_BYTES, () -> send(input)));
         } finally {
             LocalFiles.deleteRecursively(temporary);
         }
     }
 
-    private ServerLoad.Result send(LoadInput input, Runnable verified) throws IOException, InterruptedException {
+    private ServerLoad.Result send(LoadInput input) throws IOException, InterruptedException {
         try (Primaries primaries = Primaries.discover(server.server(), 0, server.isPaced(), console)) {
             ServerLoad load = new ServerLoad(server, input, primaries, this::say);
             try (ProgressLine line = new ProgressLine(console.messages(), load::progress)) {
@@ -352,7 +387,7 @@ public final class LoadTool implements Callable<Integer> {
                 if (!load.prepare()) {
                     return load.result(ServerLoad.Swap.EARLIER);
                 }
-                verified.run();
+                isRereading = true;
                 return load.send();
             } finally {
                 progress = null;
@@ -434,7 +469,7 @@ public final class LoadTool implements Callable<Integer> {
         AppenderBase<ILoggingEvent> here = new AppenderBase<>() {
             @Override
             protected void append(ILoggingEvent event) {
-                if (event.getLevel().isGreaterOrEqual(Level.WARN)) {
+                if (!isRereading && event.getLevel().isGreaterOrEqual(Level.WARN)) {
                     say(event.getFormattedMessage());
                 }
             }

@@ -121,6 +121,7 @@ final class ServerLoad {
         progress = () -> ProgressLine.share(input.share()) + "  verifying the files";
         streams = new StreamMetadata(input.temporary(), maxValueBytes());
         counts = input.verify(begunMillis, streams);
+        input.requireStorableNames(counts, begunMillis);
         checkFiles();
         return true;
     }
@@ -268,7 +269,7 @@ final class ServerLoad {
         // Only the first attempt flushes, because the target may have received another load since. It also does if it
         // must repeat an interrupted load entirely: a shard may have lost that flush, and two replays can differ.
         if (options.existing() == Existing.FLUSH && !hasBegun && from.equals(InputPosition.START)) {
-            flush(current);
+            DatabaseFlush.run(current, targets);
             isRepeated = false;
         } else if (options.existing().startsEmpty() && !isRepeated) {
             requireEmpty(current, marker);
@@ -295,15 +296,6 @@ final class ServerLoad {
                     "run the same command again, which flushes the cluster again");
         }
         return confirmed == null ? InputPosition.START : confirmed;
-    }
-
-    private void flush(Connections current) throws IOException {
-        for (int db : targets) {
-            for (Primary primary : current.all()) {
-                current.select(primary, db);
-                current.call(primary, "FLUSHDB");
-            }
-        }
     }
 
     private void requireEmpty(Connections current, LoadMarker marker) throws IOException {

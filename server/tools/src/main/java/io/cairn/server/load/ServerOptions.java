@@ -26,6 +26,12 @@ final class ServerOptions {
     private Existing existing = Existing.REFUSE;
 
     @Option(
+            names = "--whole-keys",
+            description = "Confirm for --existing replace that the command files define each of their keys completely,"
+                    + " and neither update nor delete keys of the target")
+    private boolean hasWholeKeys;
+
+    @Option(
             names = "--swap",
             paramLabel = "M",
             description = "Compare the key count with the files, and then swap the database of --db with this one")
@@ -73,6 +79,11 @@ final class ServerOptions {
 
     Existing existing() {
         return existing;
+    }
+
+    /** Whether the keys of a command file would replace existing ones, although the operator may mean to update them. */
+    boolean refusesCommandFiles() {
+        return existing == Existing.REPLACE && !hasWholeKeys;
     }
 
     boolean isPaced() {
