@@ -109,7 +109,7 @@ class RmIT {
         Node replica = testbed.add(Program.IN_PROCESS).startAsReplicaOf(node);
         RespClient client = connect(node);
         Await.awaitInSync(node::info, replica::info);
-        assertTrue(replica.reply("RM", 0).contains("READONLY"));
+        assertTrue(replica.reply("RM", 0, "MATCH", "*").contains("READONLY"));
 
         assertEquals(3, rm(client, "MATCH", "t:*", "TYPE", "STREAM"));
         assertEquals(count - 3, rm(client, "MATCH", "t:*", "COUNT", 4));
@@ -152,7 +152,15 @@ class RmIT {
         client.succeed("SET", "z", 1);
         client.succeed("SELECT", 0);
         for (Object[] wrong : new Object[][] {
-            {"RM"}, {"RM", "x"}, {"RM", 0, "MATCH"}, {"RM", 0, "COUNT", 0}, {"RM", 0, "COUNT", "x"}, {"RM", 0, "a*"}
+            {"RM"},
+            {"RM", 0},
+            {"RM", 42},
+            {"RM", 0, "COUNT", 5},
+            {"RM", "x"},
+            {"RM", 0, "MATCH"},
+            {"RM", 0, "COUNT", 0},
+            {"RM", 0, "COUNT", "x"},
+            {"RM", 0, "a*"}
         }) {
             assertTrue(Endpoint.format(client.call(wrong)).contains("ERR"), List.of(wrong)::toString);
         }
@@ -163,7 +171,8 @@ class RmIT {
         assertEquals(2, rm(client, "MATCH", "a\\**", "COUNT", 1));
         assertEquals(2, rm(client, "MATCH", "\u00ff\u00ff*", "COUNT", 1));
         assertEquals("[axb, z]", keys(client));
-        assertEquals("[0, 2]", Endpoint.format(client.call("RM", 12_345)), "an unknown cursor starts over");
+        assertEquals(
+                "[0, 2]", Endpoint.format(client.call("RM", 12_345, "MATCH", "*")), "an unknown cursor starts over");
         client.succeed("SELECT", 1);
         assertEquals("[z]", keys(client));
     }
@@ -218,10 +227,10 @@ class RmIT {
         node.text((Object[]) "ACL SETUSER app on nopass +@all -@dangerous ~*".split(" "));
         RespClient client = connect(node);
         client.succeed("AUTH", "app", "");
-        assertTrue(Endpoint.format(client.call("PRUNE", 0)).contains("NOPERM"));
+        assertTrue(Endpoint.format(client.call("PRUNE", 0, "MATCH", "*")).contains("NOPERM"));
         client.succeed("AUTH", "tenant", "");
         assertEquals("[0, 1]", Endpoint.format(client.call("EVAL", "return redis.call('PRUNE', 0, 'MATCH', 'o*')", 0)));
-        assertEquals("[0, 2]", Endpoint.format(client.call("PRUNE", 0)));
+        assertEquals("[0, 2]", Endpoint.format(client.call("PRUNE", 0, "MATCH", "*")));
         assertEquals("[other:1, read:1]", keys(client));
     }
 
@@ -242,8 +251,9 @@ class RmIT {
             client.succeed((Object[]) command.split(" "));
         }
         assertEquals("[1, OK, 1, [0, 3], 3, 1]", Endpoint.format(client.call("EXEC")));
-        String script = "redis.call('SET', 't:5', 5) return {redis.call('RM', 0), redis.call('EXISTS', 't:1', 't:5')}";
-        assertTrue(Endpoint.format(client.call("EVAL_RO", "return redis.call('RM', 0)", 0))
+        String script =
+                "redis.call('SET', 't:5', 5) return {redis.call('RM', 0, 'MATCH', '*'), redis.call('EXISTS', 't:1', 't:5')}";
+        assertTrue(Endpoint.format(client.call("EVAL_RO", "return redis.call('RM', 0, 'MATCH', '*')", 0))
                 .contains("not allowed"));
         assertEquals("[[0, 2], 0]", Endpoint.format(client.call("EVAL", script, 0)));
         assertIntact(node);
@@ -261,7 +271,7 @@ class RmIT {
         }
         node.text("CONFIG", "SET", "maxdisk", "1mb");
         node.awaitReply("OOM", "SET", "t:0", "v");
-        assertEquals(30, rm(connect(node)));
+        assertEquals(30, rm(connect(node), "MATCH", "*"));
         node.awaitReply("OK", "SET", "t:0", "v");
     }
 
@@ -313,9 +323,9 @@ class RmIT {
         holder.begin();
         try {
             assertTrue(holder.tryLock(0, Latin1.bytes("t:2")));
-            List<Object> step = client.list("RM", 0);
+            List<Object> step = client.list("RM", 0, "MATCH", "*");
             assertEquals(1L, step.get(1));
-            client.send("RM", step.get(0));
+            client.send("RM", step.get(0), "MATCH", "*");
             client.flush();
             node.awaitReply("[t:2, t:3]", "KEYS", "*");
         } finally {
@@ -334,12 +344,12 @@ class RmIT {
             client.succeed("SET", key, 1);
         }
         cluster.state(Topology.State.MINORITY);
-        assertTrue(Endpoint.format(client.call("RM", 0)).contains("CLUSTERDOWN"));
-        assertTrue(Endpoint.format(client.call("EVAL", "return redis.call('RM', 0)", 0))
+        assertTrue(Endpoint.format(client.call("RM", 0, "MATCH", "*")).contains("CLUSTERDOWN"));
+        assertTrue(Endpoint.format(client.call("EVAL", "return redis.call('RM', 0, 'MATCH', '*')", 0))
                 .contains("cluster is down"));
         cluster.state(Topology.State.OK);
         client.succeed("MULTI");
-        client.succeed("RM", 0);
+        client.succeed("RM", 0, "MATCH", "*");
         cluster.state(Topology.State.MINORITY);
         assertTrue(Endpoint.format(client.call("EXEC")).contains("CLUSTERDOWN"));
         cluster.state(Topology.State.OK);

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.batch.WalkedDeletion;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
 import io.cairn.server.command.Command;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.ScanPosition;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * RM, which deletes the keys that one step of SCAN finds. It has the syntax and the reply of Dragonfly's command, and the
- * cursors of SCAN. A step is logged as UNLINK, so RM itself never appears in the WAL.
+ * cursors of SCAN, but it requires MATCH or TYPE. A step is logged as UNLINK, so RM itself never appears in the WAL.
  *
  * <p><i>Immutable.</i>
  */
@@ -46,6 +47,9 @@ public final class RmCommand {
     private static Reply run(Call call) {
         long cursor = ElementScan.cursor(call, 1);
         ScanOptions options = ScanOptions.of(call);
+        if (!options.hasFilter()) { // RM 42 looks like the deletion of the key 42.
+            throw new CommandException("ERR RM needs MATCH or TYPE; to delete a key by its name, use DEL");
+        }
         Caller caller = Objects.requireNonNull(call.caller(), "RM is never replayed");
         CommandBatch batch = call.batch();
         batch.mode().quiet(true); // The blocks of these keys are of no further use to the cache.

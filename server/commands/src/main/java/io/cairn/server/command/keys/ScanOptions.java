@@ -12,8 +12,10 @@ import org.jspecify.annotations.Nullable;
  * The options MATCH, COUNT and TYPE of SCAN and RM.
  *
  * <p><i>Immutable.</i>
+ *
+ * @param hasFilter whether MATCH or TYPE was given
  */
-record ScanOptions(Glob glob, long count, @Nullable String type) {
+record ScanOptions(Glob glob, long count, @Nullable String type, boolean hasFilter) {
     private static final long DEFAULT_COUNT = 10;
 
     /** Parses the arguments after the cursor. */
@@ -21,6 +23,7 @@ record ScanOptions(Glob glob, long count, @Nullable String type) {
         byte[] pattern = {'*'};
         long count = DEFAULT_COUNT;
         String type = null;
+        boolean hasPattern = false;
         for (int at = 2; at < call.count(); at += 2) {
             boolean hasValue = at + 1 < call.count();
             if (call.is(at, "count") && hasValue) {
@@ -30,13 +33,14 @@ record ScanOptions(Glob glob, long count, @Nullable String type) {
                 }
             } else if (call.is(at, "match") && hasValue) {
                 pattern = call.arg(at + 1);
+                hasPattern = true;
             } else if (call.is(at, "type") && hasValue) {
                 type = call.text(at + 1).toLowerCase(Locale.ROOT);
             } else {
                 throw ElementScan.unknownOption(call, at);
             }
         }
-        return new ScanOptions(new Glob(pattern), count, type);
+        return new ScanOptions(new Glob(pattern), count, type, hasPattern || type != null);
     }
 
     boolean matchesName(byte[] key) {
