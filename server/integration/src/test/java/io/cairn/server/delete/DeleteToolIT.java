@@ -85,6 +85,27 @@ class DeleteToolIT {
     }
 
     @Test
+    void reportsMatchingKeysInTheDatabasesThatItWasNotToldToLeave() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        node.text("MSET", "t:a", 1, "t:b", 1, "other", 1);
+        node.text("MOVE", "t:b", 11);
+        node.text("MOVE", "other", 2);
+        String problem = "problem: found 1 key in database 11\n  t:b\n";
+        assertTrue(delete(node.port(), "t:*", "--yes").exited(3).out().endsWith("deleted 1 key\n" + problem));
+        assertTrue(
+                delete(node.port(), "t:*", "--yes").exited(3).out().endsWith(problem), "although database 0 has none");
+        delete(node.port(), "t:*", "--yes", "--db", 0).exited(0);
+        delete(node.port(), "t:*", "--yes", "--db", 11).exited(0);
+        delete(node.port(), "t:*", "--yes").exited(0);
+
+        node.text((Object[]) "ACL SETUSER tenant on >secret +scan +rm +info ~t:*".split(" "));
+        CommandRun restricted = delete(node.port(), "t:*", "--yes", "--user", "tenant", "-a", "secret");
+        assertTrue(
+                restricted.exited(3).out().contains("database 2 has keys, but cannot be checked"),
+                restricted::toString);
+    }
+
+    @Test
     void stopsTheCountOnlyWithYesAndStillReportsKeysThatRemain() throws IOException {
         Node node = testbed.add(Program.IN_PROCESS).start();
         Keys.fill(node, "t:1:", 11_000);

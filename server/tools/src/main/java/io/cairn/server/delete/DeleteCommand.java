@@ -5,11 +5,13 @@ import io.cairn.server.rdb.report.Names;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.KeyPattern;
 import io.cairn.server.tool.Primaries;
 import io.cairn.server.tool.Primary;
 import io.cairn.server.tool.ProgressLine;
+import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -43,14 +45,14 @@ import picocli.CommandLine.Spec;
         footer = {
             "",
             "The deletion is not atomic, so stop the writers of these keys first. The user needs SCAN, RM, INFO, write access"
-                    + " to the keys, SELECT for --db, and in a cluster or a group CLUSTER NODES or GROUP NODES.",
+                    + " to the keys, SELECT for other databases, and in a cluster or a group CLUSTER NODES or GROUP NODES.",
             "",
             "While other clients are active, the command works for a quarter of the time. It nearly stops while"
                     + " a replica lags by two seconds or compaction throttles writers."
         },
         exitCodeList = {
             "1:Failure, or the deletion was not confirmed",
-            "3:Matching keys remain, or may remain because slots are migrating"
+            "3:Matching keys remain, without --db in any database, or may remain because slots are migrating"
         })
 @Examples({"cairn delete --match 'tenant:17:*' --yes", "cairn delete --match 'session:*' --type hash --db 2 --yes"})
 public final class DeleteCommand implements Callable<Integer> {
@@ -79,7 +81,8 @@ public final class DeleteCommand implements Callable<Integer> {
     @Option(
             names = {"-n", "--db"},
             paramLabel = "N",
-            description = "The database. Default: that of the URI, or 0")
+            description =
+                    "The database. Default: that of the URI, or else 0, in which case the other databases are checked for matching keys")
     private @Nullable Integer db;
 
     @Option(names = "--yes", description = "Delete without a confirmation, and stop the count at 10,000 keys")
@@ -113,20 +116,55 @@ public final class DeleteCommand implements Callable<Integer> {
                 "--type is not one of " + String.join(", ", TYPES));
         Selection selection = new Selection(pattern, type);
         try (Primaries primaries = Primaries.discover(server, database, !isUnpaced, console)) {
-            String place = (primaries.isCluster() ? "on " : "in database " + database + " of ")
-                    + primaries.all().stream().map(Primary::name).collect(Collectors.joining(", "));
-            if (!selection.hasPrefix()) {
-                console.say("the pattern has no literal prefix, so the names of all keys are read");
-            }
-            Pass found = count(primaries, selection);
-            console.line("found %s %s", keys(found), place);
-            printSample(found);
-            if (found.keys() == 0 && found.isExact()) {
-                return ExitStatus.SUCCESS;
-            }
-            confirm(found.keys());
-            return delete(primaries, selection, found);
+            int status = countAndDelete(primaries, selection, database);
+            boolean isChosen = db != null || server.database().isPresent();
+            return isChosen || isAbsentElsewhere(primaries, selection) ? status : ExitStatus.PROBLEM_FOUND;
         }
+    }
+
+    private int countAndDelete(Primaries primaries, Selection selection, int database)
+            throws IOException, InterruptedException {
+        String place = (primaries.isCluster() ? "on " : "in database " + database + " of ")
+                + primaries.all().stream().map(Primary::name).collect(Collectors.joining(", "));
+        if (!selection.hasPrefix()) {
+            console.say("the pattern has no literal prefix, so the names of all keys are read");
+        }
+        Pass found = count(primaries, selection);
+        console.line("found %s %s", keys(found), place);
+        printSample(found);
+        if (found.keys() == 0 && found.isExact()) {
+            return ExitStatus.SUCCESS;
+        }
+        confirm(found.keys());
+        return delete(primaries, selection, found);
+    }
+
+    /** Reports the matching keys of the databases other than 0, and returns whether there are certainly none. */
+    private boolean isAbsentElsewhere(Primaries primaries, Selection selection)
+            throws IOException, InterruptedException {
+        List<Integer> databases = primaries.retrying(
+                () -> InfoFields.parse(primaries.all().getFirst().session().call("INFO", "keyspace"))
+                        .databaseNumbers());
+        boolean isAbsent = true;
+        for (int other : databases.stream().filter(each -> each != 0).toList()) {
+            try {
+                primaries.select(other);
+                Pass found = count(primaries, selection);
+                if (found.keys() > 0) {
+                    console.line("problem: found %s in database %d", keys(found), other);
+                    printSample(found);
+                    isAbsent = false;
+                }
+            } catch (RefusedException e) {
+                console.line("problem: database %d has keys, but cannot be checked: %s", other, e.error());
+                isAbsent = false;
+            }
+        }
+        if (!isAbsent) {
+            console.say(
+                    "only database 0 was covered; repeat the command with --db for each other one, or give --db 0 to leave them");
+        }
+        return isAbsent;
     }
 
     private void require(boolean condition, String message) {

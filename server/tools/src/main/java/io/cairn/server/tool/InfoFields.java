@@ -35,9 +35,15 @@ public record InfoFields(Map<String, String> values) {
 
     /** The subfields of the databases that have keys. */
     public List<InfoFields> databases() {
+        return databaseNumbers().stream().map(db -> parts("db" + db)).toList();
+    }
+
+    /** The databases that have keys, in ascending order. */
+    public List<Integer> databaseNumbers() {
         return values.keySet().stream()
-                .filter(name -> name.matches("db[0-9]+"))
-                .map(this::parts)
+                .filter(name -> name.matches("db[0-9]{1,9}"))
+                .map(name -> Integer.valueOf(name.substring("db".length())))
+                .sorted()
                 .toList();
     }
 

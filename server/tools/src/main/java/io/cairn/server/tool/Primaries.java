@@ -52,12 +52,12 @@ public final class Primaries implements Closeable {
                     + "|UNBLOCKED|ERR max number of clients)\\b.*";
 
     private final ServerAddress given;
-    private final int database;
     private final boolean isPaced;
     private final Console console;
     private final Map<String, ServerAddress> known = new LinkedHashMap<>();
     private volatile List<Primary> current = List.of();
     private int timeoutMillis = FIRST_TIMEOUT_MILLIS;
+    private int database;
     private boolean hasConnected;
     private boolean isCluster;
 
@@ -85,6 +85,12 @@ public final class Primaries implements Closeable {
     /** Sets the reply timeout of the connections that are opened from now on. */
     void timeout(int millis) {
         timeoutMillis = millis;
+    }
+
+    /** Closes the connections, and has the next ones select another database. */
+    public void select(int db) throws IOException {
+        close();
+        database = db;
     }
 
     /** Whether the keys are divided into slots. */
