@@ -39,7 +39,9 @@ public record Position(long history, long offset, int db, boolean isInTransactio
     private static final byte VERSION = 1;
     private static final int CHECKED_BYTES = 38;
     private static final int BYTES = CHECKED_BYTES + Integer.BYTES;
-    private static final int TEXT_BYTES = BYTES / 3 * 4;
+
+    /** The length of the text. */
+    public static final int TEXT_BYTES = BYTES / 3 * 4;
 
     /** Parses a position, or returns null if the text is none. */
     public static @Nullable Position parse(byte[] text) {

@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   replies := frame* (end | error)
- *   frame   := "databases" db* | "select" db | "command" argument+ | "confirm" | "rdb" bytes | "note" text | "alive"
+ *   frame   := "databases" db* | "select" db | "command" argument+ | "confirm" | "rdb" bytes | "note" text
+ *            | "missing" name | "alive"
  *   end     := "end" keys expired missing examined offset
  * </pre>
  *
@@ -65,6 +66,7 @@ public final class ExportFrames implements ExportOutput {
             case "confirm" -> output.confirm();
             case "rdb" -> output.rdb(counted(args, 1)[0]);
             case "note" -> output.note(text(counted(args, 1)[0]));
+            case "missing" -> output.missing(counted(args, 1)[0]);
             case "alive" -> output.keepAlive();
             case "end" -> {
                 long[] counts = numbers(counted(args, END_NUMBERS));
@@ -134,6 +136,11 @@ public final class ExportFrames implements ExportOutput {
     @Override
     public void note(String text) throws IOException {
         frame("note", text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void missing(byte[] name) throws IOException {
+        frame("missing", name);
     }
 
     @Override

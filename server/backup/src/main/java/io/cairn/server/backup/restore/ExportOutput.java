@@ -27,6 +27,9 @@ public interface ExportOutput {
     /** Receives a message for the user about something that the export leaves out. */
     void note(String text) throws IOException;
 
+    /** Receives each of the first few listed names that exist in no database. */
+    void missing(byte[] name) throws IOException;
+
     /** Runs often, also while keys are read that yield no output. An exception ends the export. */
     default void keepAlive() throws IOException {}
 }

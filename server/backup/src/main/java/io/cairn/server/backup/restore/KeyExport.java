@@ -27,6 +27,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to one thread.</i>
  */
 public final class KeyExport {
+    private static final int MAX_NAMED = 10;
+
     private final Engine engine;
     private final Configuration configuration;
     private final Checkpoint checkpoint;
@@ -87,7 +90,14 @@ public final class KeyExport {
         if (isEverything) {
             noteOmissions();
         }
-        long missing = (long) request.keys().names().size() - foundNames.cardinality();
+        List<byte[]> names = request.keys().names();
+        for (int index : IntStream.range(0, names.size())
+                .filter(i -> !foundNames.get(i))
+                .limit(MAX_NAMED)
+                .toArray()) {
+            output.missing(names.get(index));
+        }
+        long missing = (long) names.size() - foundNames.cardinality();
         return new Exported(keys, expired, missing, examined, checkpoint.state().offset());
     }
 

@@ -213,7 +213,10 @@ class LiveExportIT {
                 dump(source, "--keys-from", list("\uFEFFt:1:7\r\nabsent\r\n\"\\xff\\x00\\n\"\r\n\"\"\r\nt:1:7\r\na*"));
         assertEquals(List.of("0/", "0/a*", "0/t:1:7", "0/\u00ff\0\n", "3/t:1:7"), listed.names);
         assertEquals(5, listed.number("examined"));
-        assertTrue(listed.messages.contains("1 of the keys in"), listed.messages);
+        assertTrue(
+                listed.messages.matches("(?s).*line 2 of .*: no key has the name absent\n.*1 of the keys in.*"),
+                listed.messages);
+        export(source, "--keys-from", list("t:1:7,cart\n"), "--dump", newFile()).exited(3);
 
         Dump all = dump(source, "--keys", "*", "--keys-from", list("ab\nabsent\n"));
         assertEquals(20_025, all.names.size());

@@ -15,6 +15,7 @@ import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.Interruption;
 import io.cairn.server.tool.JsonOption;
 import io.cairn.server.tool.KeyPattern;
@@ -22,6 +23,7 @@ import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
+import io.cairn.snapshot.digest.KeyText;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -69,6 +71,7 @@ import picocli.CommandLine.TypeConversionException;
             "An export skips a hash if all its fields have expired. If the last field of a large hash expires"
                     + " while that hash is sent, its RENAME fails with 'no such key'."
         },
+        exitCodeList = "3:Keys were listed, but none was found",
         sortOptions = false)
 @Examples({
     "cairn backup export -p 6379 --keys 't:17:*' --dump tenant.rdb",
@@ -81,6 +84,7 @@ final class ExportCommand implements Callable<Integer> {
 
     private final Console console;
     private boolean isSourceTheTarget;
+    private @Nullable KeyList listed;
 
     @Parameters(
             index = "0",
@@ -103,7 +107,7 @@ final class ExportCommand implements Callable<Integer> {
             names = "--keys-from",
             paramLabel = "FILE",
             description = "A file with the names of keys to export, one per line. A line in double quotes can have"
-                    + " escape sequences, such as \\xff")
+                    + " escape sequences, such as \\xff, and spaces at its ends")
     private @Nullable Path list;
 
     @Option(
@@ -169,10 +173,11 @@ final class ExportCommand implements Callable<Integer> {
     }
 
     private KeySelection selection() throws IOException {
+        listed = list == null ? null : KeyList.read(list);
         return new KeySelection(
                 (patterns.isEmpty() && list == null ? List.of(KeyPattern.ALL) : patterns)
                         .stream().map(KeyPattern::bytes).toList(),
-                list == null ? List.of() : KeyList.read(list));
+                listed == null ? List.of() : listed.names());
     }
 
     /** Returns the node to read, or null if the source is a directory. */
@@ -281,7 +286,8 @@ final class ExportCommand implements Callable<Integer> {
             console.say(result.expired() + " keys were skipped because they have expired"
                     + (isOfDirectory ? "; restore with --expired shifted or --expired kept to export them" : ""));
         }
-        return 0;
+        boolean isNoneFound = result.missing() > 0 && result.keys() + result.expired() == 0;
+        return isNoneFound ? ExitStatus.PROBLEM_FOUND : ExitStatus.SUCCESS;
     }
 
     private Exported send(Source from) throws IOException {
@@ -303,7 +309,7 @@ final class ExportCommand implements Callable<Integer> {
             Exported exported;
             try (FileChannel channel = LocalFiles.create(unfinished)) {
                 OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
-                exported = from.writeTo(new FileOutput(out, console));
+                exported = from.writeTo(new FileOutput(out));
                 out.flush();
                 channel.force(true);
             }
@@ -323,7 +329,26 @@ final class ExportCommand implements Callable<Integer> {
         }
     }
 
-    private record FileOutput(OutputStream out, Console console) implements ExportOutput {
+    /** Shows the messages of an export. */
+    private abstract class ToolOutput implements ExportOutput {
+        @Override
+        public void note(String text) {
+            console.say(text);
+        }
+
+        @Override
+        public void missing(byte[] name) {
+            console.say(Objects.requireNonNull(listed).place(name) + ": no key has the name " + KeyText.of(name));
+        }
+    }
+
+    private final class FileOutput extends ToolOutput {
+        private final OutputStream out;
+
+        FileOutput(OutputStream out) {
+            this.out = out;
+        }
+
         @Override
         public void select(int db) throws IOException {
             out.write(RequestEncoder.encode("SELECT", Integer.toString(db)));
@@ -338,14 +363,9 @@ final class ExportCommand implements Callable<Integer> {
         public void rdb(byte[] bytes) throws IOException {
             out.write(bytes);
         }
-
-        @Override
-        public void note(String text) {
-            console.say(text);
-        }
     }
 
-    private final class ServerOutput implements ExportOutput {
+    private final class ServerOutput extends ToolOutput {
         private final ServerSession connection;
         private final OptionalInt target = server.database(); // if it is empty, each key keeps its database
 
@@ -386,11 +406,6 @@ final class ExportCommand implements Callable<Integer> {
         @Override
         public void rdb(byte[] bytes) throws IOException {
             throw new IOException("the source has sent RDB data instead of commands");
-        }
-
-        @Override
-        public void note(String text) {
-            console.say(text);
         }
     }
 }

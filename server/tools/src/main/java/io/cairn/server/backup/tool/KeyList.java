@@ -1,10 +1,14 @@
 package io.cairn.server.backup.tool;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.cairn.engine.resp.ArgumentSplitter;
+import io.cairn.platform.text.ByteOrderMark;
 import io.cairn.server.tool.ToolException;
+import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,57 +16,81 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads a file with one key name per line.
+ * A file with one key name per line.
  *
- * <p>Lines end with LF or CRLF, and empty ones are ignored. A byte order mark selects UTF-8 or UTF-16, and without one the
- * bytes are used as they are. A line in double quotes has the escape sequences of redis-cli, so any name can be listed.
+ * <p>Blank lines are ignored. A byte order mark selects UTF-8 or UTF-16, and without one the bytes are used as they are. A
+ * line in double quotes has the escape sequences of redis-cli, so any name can be listed. Outside quotes, a space at either
+ * end of a line is refused, because it may or may not belong to the name.
  *
  * <p><i>Immutable.</i>
  */
 final class KeyList {
-    private static final byte[] UTF_8_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
-    private static final byte[] LITTLE_ENDIAN_MARK = {(byte) 0xFF, (byte) 0xFE};
-    private static final byte[] BIG_ENDIAN_MARK = {(byte) 0xFE, (byte) 0xFF};
+    private record Line(int number, byte[] name) {}
 
-    private KeyList() {}
+    private final Path file;
+    private final List<Line> lines;
 
-    /** Returns at least one name, because an empty list is more likely a failed query than a request. */
-    static List<byte[]> read(Path file) throws IOException {
-        byte[] text;
-        try (InputStream in = Files.newInputStream(file)) {
-            text = decoded(in.readAllBytes());
-        }
-        List<byte[]> names = new ArrayList<>();
-        for (int from = 0; from < text.length; ) {
-            int end = from;
-            while (end < text.length && text[end] != '\n') {
-                end++;
+    private KeyList(Path file, List<Line> lines) {
+        this.file = file;
+        this.lines = lines;
+    }
+
+    /** Requires at least one name, because an empty list is more likely a failed query than a request. */
+    static KeyList read(Path file) throws IOException {
+        List<Line> lines = new ArrayList<>();
+        int number = 0;
+        for (String line : (Iterable<String>) text(file).lines()::iterator) {
+            number++;
+            if (!line.isBlank()) {
+                lines.add(new Line(number, name(line, file, number)));
             }
-            int to = end > from && text[end - 1] == '\r' ? end - 1 : end;
-            if (to > from) {
-                names.add(name(text, from, to));
-            }
-            from = end + 1;
         }
-        if (names.isEmpty()) {
+        if (lines.isEmpty()) {
             throw new ToolException(file + " lists no keys", "write one key name per line");
         }
-        return names;
+        return new KeyList(file, lines);
     }
 
-    private static byte[] decoded(byte[] bytes) {
-        if (begins(bytes, LITTLE_ENDIAN_MARK) || begins(bytes, BIG_ENDIAN_MARK)) {
-            return new String(bytes, StandardCharsets.UTF_16).getBytes(StandardCharsets.UTF_8);
+    /** Returns one character for each byte of the names, which are binary. Only UTF-16 is decoded. */
+    private static String text(Path file) throws IOException {
+        try (InputStream in = Files.newInputStream(file)) {
+            byte[] bytes = in.readAllBytes();
+            ByteOrderMark mark = ByteOrderMark.of(bytes);
+            byte[] rest = Arrays.copyOfRange(bytes, mark.length(), bytes.length);
+            return new String(
+                    mark.charset().equals(UTF_8) ? rest : new String(rest, mark.charset()).getBytes(UTF_8), ISO_8859_1);
         }
-        return begins(bytes, UTF_8_MARK) ? Arrays.copyOfRange(bytes, UTF_8_MARK.length, bytes.length) : bytes;
     }
 
-    private static boolean begins(byte[] bytes, byte[] mark) {
-        return bytes.length >= mark.length && Arrays.equals(bytes, 0, mark.length, mark, 0, mark.length);
+    private static byte[] name(String line, Path file, int number) throws ToolException {
+        String stripped = line.strip();
+        byte[] bytes = line.getBytes(ISO_8859_1);
+        List<byte[]> quoted = stripped.startsWith("\"") && stripped.endsWith("\"")
+                ? ArgumentSplitter.split(bytes, 0, bytes.length)
+                : null;
+        if (quoted != null && quoted.size() == 1) {
+            return quoted.getFirst();
+        }
+        if (!stripped.equals(line)) {
+            throw new ToolException(
+                    "line " + number + " of " + file + " has white space "
+                            + (line.startsWith(stripped) ? "after" : "before") + " the name "
+                            + KeyText.of(stripped.getBytes(ISO_8859_1)),
+                    "remove it, or put the name in double quotes if the white space belongs to it");
+        }
+        return bytes;
     }
 
-    private static byte[] name(byte[] text, int from, int to) {
-        List<byte[]> quoted = text[from] == '"' && text[to - 1] == '"' ? ArgumentSplitter.split(text, from, to) : null;
-        return quoted != null && quoted.size() == 1 ? quoted.get(0) : Arrays.copyOfRange(text, from, to);
+    List<byte[]> names() {
+        return lines.stream().map(Line::name).toList();
+    }
+
+    /** Describes where the file has a name. */
+    String place(byte[] name) {
+        return lines.stream()
+                .filter(line -> Arrays.equals(line.name(), name))
+                .findFirst()
+                .map(line -> "line " + line.number() + " of " + file)
+                .orElseGet(file::toString);
     }
 }

@@ -14,7 +14,6 @@ import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
-import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -132,7 +131,7 @@ public final class ChangesCommand implements Callable<Integer> {
             return ExitStatus.USAGE;
         }
         Archive gaps = archive == null ? null : keys.open(archive);
-        recorded = readPositionFile();
+        recorded = positionFile == null ? null : PositionText.read(positionFile);
         try (FeedNodes nodes = new FeedNodes(server, console)) {
             follow(nodes, start(nodes), gaps);
             return ExitStatus.SUCCESS;
@@ -150,25 +149,15 @@ public final class ChangesCommand implements Callable<Integer> {
         if (from != null && startsWithSnapshot) {
             return "a snapshot determines its own position, so omit --from";
         }
-        if (from != null && !from.equals("-") && !from.equals("$") && Position.parse(from) == null) {
-            return "--from is not a position";
+        if (from != null && !from.equals("-") && !from.equals("$") && PositionText.parse(from) == null) {
+            return "--from is not a position: " + PositionText.problem(from);
         }
         return db != null && db < 0 ? "--db is negative" : null;
     }
 
-    private @Nullable Position readPositionFile() throws IOException {
-        String text = positionFile == null ? null : new StateFile(positionFile).read(StandardCharsets.UTF_8);
-        Position position = text == null ? null : Position.parse(text.strip());
-        if (text != null && position == null) {
-            throw new ToolException(
-                    "file " + positionFile + " holds no position", "write one into it, or delete it to start again");
-        }
-        return position;
-    }
-
     /** Returns the first position, which is recorded before any transaction is printed. */
     private Position start(FeedNodes nodes) throws IOException, InterruptedException {
-        Position given = recorded != null || from == null ? recorded : Position.parse(from);
+        Position given = recorded != null || from == null ? recorded : PositionText.parse(from);
         ChangeBatch first;
         if (given != null) {
             first = new ChangeBatch(given, List.of());
