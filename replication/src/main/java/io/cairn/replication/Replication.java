@@ -84,6 +84,7 @@ public final class Replication {
     private final LinkOutage outage = new LinkOutage();
     private final ApplyThrottle throttle = new ApplyThrottle();
     private final RefusingReplicas refusing;
+    private final DivergenceRepair repair;
     private volatile @Nullable ReplicaLink link;
     private volatile @Nullable TailFetch fetch;
     private volatile boolean isStandby;
@@ -122,6 +123,7 @@ public final class Replication {
         this.promotion = new PromotionGuard(engine);
         this.isManaged = isManaged;
         this.refusing = new RefusingReplicas(engine.clock());
+        this.repair = new DivergenceRepair(engine, context.settings());
         feeds.reportTo(leader);
         feeds.horizon().inGroup(() -> voter.state().isSynchronous());
         feeds.relayOffset(catchUp::primaryOffset);
@@ -277,6 +279,11 @@ public final class Replication {
     public boolean refusesData() {
         ReplicaLink current = link;
         return current != null && current.refusesData();
+    }
+
+    /** Whether this is a replica that must neither serve reads nor be promoted automatically, because it has skipped a command. */
+    public boolean hasWrongData() {
+        return link != null && repair.isNeeded();
     }
 
     /** Whether this is an empty replica that cannot tell yet which keys exist. */
@@ -663,7 +670,10 @@ public final class Replication {
         }
         ReplicaLink current = link;
         if (current != null) {
-            context.connector().execute(current::tick);
+            context.connector().execute(() -> {
+                repair.tick(current);
+                current.tick();
+            });
         }
     }
 

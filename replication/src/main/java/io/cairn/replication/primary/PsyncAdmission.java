@@ -122,7 +122,9 @@ public final class PsyncAdmission {
             retryReason = reasonToKeepId(feed);
         }
         if (retryReason == null && !resync.partial()) {
-            retryReason = reasonToWait(resync, feed, wal);
+            retryReason = hasWrongData()
+                    ? "this replica has skipped a command of its primary"
+                    : reasonToWait(resync, feed, wal);
         }
         if (retryReason != null) {
             LOG.debug("replica must retry later replica={} reason=\"{}\"", feed.name(), retryReason);
@@ -156,6 +158,13 @@ public final class PsyncAdmission {
             checkpoints.forget(feed.name()); // after a partial resync has pinned the WAL
         }
         return feed;
+    }
+
+    /** A snapshot would pass the data on without the record of its divergence. */
+    private boolean hasWrongData() {
+        return engine.isReplica()
+                && engine.keyspace().divergence().hasSkipped()
+                && settings.get().protectsData();
     }
 
     /** A client that wants only a snapshot needs no protocol. Every release logs this kind of error, and then retries. */

@@ -265,6 +265,17 @@ public final class ReplicaLink {
         });
     }
 
+    /** Makes one attempt at a full resync, unless the link is down. Called on the link thread. */
+    public boolean tryFullResync(String reason) {
+        if (state() != LinkState.CONNECTED || link.isStopped()) {
+            return false;
+        }
+        LOG.warn("requesting a full resync primary={} reason=\"{}\"", link.address(), reason);
+        link.policy.wantFullResync();
+        disconnect(reason);
+        return true;
+    }
+
     /** Starts connecting. May be called from any thread. */
     public void start() {
         engine.applier().listen(new Applied());
@@ -277,7 +288,7 @@ public final class ReplicaLink {
     /** Like {@link #start}, with the intent of a link to the same primary that has been stopped. */
     public void startInPlaceOf(ReplicaLink former) {
         connector.execute(() -> {
-            if (former.link.policy.needsFullResync()) {
+            if (former.link.policy.isFullResyncRequired()) {
                 link.policy.requireFullResync();
             }
             if (former.link.quorum.isHome()) {
@@ -384,6 +395,9 @@ public final class ReplicaLink {
     private void disconnect(String reason) {
         if (state() == LinkState.REWIND && !link.isStopped()) {
             return; // there is no connection, and the link reconnects after the rewind
+        }
+        if (state() == LinkState.TRANSFER || state() == LinkState.INSTALL) {
+            link.policy.attemptEnded();
         }
         link.close();
         boolean hasSnapshot = fullResync.disconnected();

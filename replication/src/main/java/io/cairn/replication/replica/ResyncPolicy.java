@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
  * <p>If the stream is malformed, the replica requests it again from the same offset, and after three such errors it
  * requests a full resync.
  *
+ * <p>A full resync that is only <i>wanted</i> gets one attempt. If that fails, the replica continues with its own data.
+ *
  * <p><i>Confined to the link thread.</i>
  */
 final class ResyncPolicy {
@@ -16,6 +18,7 @@ final class ResyncPolicy {
     private static final int MAX_ERRORS = 3;
 
     private boolean needsFullResync;
+    private boolean wantsFullResync;
     private boolean rewindFailed; // a rewind failed since the link was last in sync
     private long errorOffset = -1;
     private int errors;
@@ -25,7 +28,21 @@ final class ResyncPolicy {
     }
 
     boolean needsFullResync() {
+        return needsFullResync || wantsFullResync;
+    }
+
+    /** Whether a full resync is needed even after a failed attempt. */
+    boolean isFullResyncRequired() {
         return needsFullResync;
+    }
+
+    void wantFullResync() {
+        wantsFullResync = true;
+    }
+
+    /** Records that the connection has ended after a request for synchronization. */
+    void attemptEnded() {
+        wantsFullResync = false;
     }
 
     void requireFullResync() {
@@ -34,12 +51,12 @@ final class ResyncPolicy {
 
     /** Whether to try discarding the writes that the primary lacks, so that a partial resync becomes possible. */
     boolean mayRewind() {
-        return !needsFullResync && !rewindFailed;
+        return !needsFullResync() && !rewindFailed;
     }
 
     /** The PSYNC command for a node that has the history {@code id} up to {@code offset}. */
     ByteBuffer psync(String id, long offset) {
-        return needsFullResync
+        return needsFullResync()
                 ? Handshake.command("PSYNC", "?", "-1")
                 : Handshake.command("PSYNC", id, Long.toString(offset + 1));
     }
@@ -65,6 +82,7 @@ final class ResyncPolicy {
 
     void online() {
         needsFullResync = false;
+        wantsFullResync = false;
         rewindFailed = false;
     }
 }

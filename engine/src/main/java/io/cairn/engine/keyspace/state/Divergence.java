@@ -16,15 +16,15 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The first such command is recorded durably in a file next to the rows, before anything after it is applied. From
  * then on every failing command is skipped regardless of the configuration, so a restart replays the WAL to the same
- * result. A full resync removes the file together with the rows.
+ * result. The first skipped command replaces one that only may differ. A full resync removes the file together with the rows.
  *
  * <p><i>Thread-safe.</i>
  */
 public final class Divergence {
     /**
-     * The first skipped command.
+     * The first skipped command, or the first that may differ if none was skipped.
      *
-     * @param offset the stream offset before its atomic unit
+     * @param offset the stream offset up to which the data is known to be right
      * @param command the command's name
      * @param reason the error reply
      */
@@ -91,6 +91,12 @@ public final class Divergence {
         return first;
     }
 
+    /** Returns whether the data is known to be wrong, and not only possibly different. */
+    public boolean hasSkipped() {
+        First known = first;
+        return known != null && known.isSkipped();
+    }
+
     /** Returns the number of commands skipped since the start. */
     public long errors() {
         return errors.sum();
@@ -114,8 +120,9 @@ public final class Divergence {
     private void report(String message, long offset, String command, String reason) {
         errors.increment();
         String oneLine = reason.replaceAll("\\s+", " ");
-        if (first == null) {
-            First found = new First(offset, command, oneLine);
+        First known = first;
+        First found = new First(known == null ? offset : known.offset(), command, oneLine);
+        if (known == null || (found.isSkipped() && !known.isSkipped())) {
             record(found);
             first = found;
             LOG.error(

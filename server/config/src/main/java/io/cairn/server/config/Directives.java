@@ -319,7 +319,7 @@ public final class Directives {
             .choices("ignore", "panic", "panic-on-replicas")
             .shared()
             .doc(
-                    "What a replica does when a replicated command fails: ignore reports the divergence in the server log and INFO and continues; the other values stop replication at that command, while reads are still served.");
+                    "What a replica does when a replicated command fails: ignore reports the divergence in the server log and INFO and continues, subject to replica-protect-data; the other values stop replication at that command, while reads are still served.");
     public static final Directive SERVE_STALE = REPLICATION
             .directive(Kind.YES_NO, "replica-serve-stale-data", "yes")
             .aliases("slave-serve-stale-data")
@@ -328,7 +328,7 @@ public final class Directives {
     public static final Directive PROTECT_DATA = REPLICATION
             .directive(Kind.YES_NO, "replica-protect-data", "yes")
             .doc(
-                    "Whether a reconnecting replica refuses a primary that is empty or has another data set, and reports the data that it replaces. Set no for a cache.");
+                    "Whether a replica refuses a primary that is empty or has another data set, reports the data that it replaces, and after a failed command refuses reads and requests a full resync. Set no for a cache.");
     public static final Directive REPLICA_PRIORITY = REPLICATION
             .directive(Kind.INTEGER, "replica-priority", "100")
             .aliases("slave-priority")

@@ -89,12 +89,12 @@ public final class Transactions {
         return policy.refusesStale();
     }
 
-    /** Returns the error reply if the command reads keys that this replica has yet to receive, otherwise null. */
+    /** Returns the error reply if the command reads keys that this replica has yet to receive or has wrong, otherwise null. */
     @Nullable
     String refusesKeys(Session session, CommandTable.Entry entry) {
         String reason = policy.refusesKeys();
         boolean readsKeys = reason != null
-                && any(session, entry, Flag.READONLY)
+                && (any(session, entry, Flag.READONLY) || entry.command().name().equals("export"))
                 && !entry.command().name().equals("dbsize");
         return readsKeys ? reason : null;
     }

@@ -59,6 +59,8 @@ class JsonReplayIT {
                 Integer.toString(primary.port()),
                 "--repl-timeout",
                 "600",
+                "--replica-protect-data", // keeps serving reads after a skipped command
+                "no",
                 "--appendfsync",
                 "always");
     }

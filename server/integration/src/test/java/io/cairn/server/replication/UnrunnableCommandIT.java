@@ -59,12 +59,12 @@ class UnrunnableCommandIT {
     }
 
     @Test
-    void reportsDivergenceAndContinuesUntilAFullResync() throws Exception {
+    void aCacheReportsDivergenceAndContinuesUntilAFullResync() throws Exception {
         try (Peer primary = Peer.startInstalled();
                 RespClient writes = new RespClient(primary.port())) {
             String port = Integer.toString(primary.port());
             writes.succeed("SET", "text", "1");
-            try (Node replica = start("--replicaof", "127.0.0.1", port);
+            try (Node replica = start("--replicaof", "127.0.0.1", port, "--replica-protect-data", "no");
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "master_link_status:up");
                 assertFalse(info(reads).contains("diverged"));
@@ -84,7 +84,14 @@ class UnrunnableCommandIT {
                 replica.kill();
             }
             // Whatever is configured now, the log is run to the same result.
-            try (Node replica = start("--replicaof", "127.0.0.1", port, "--propagation-error-behavior", "panic");
+            try (Node replica = start(
+                            "--replicaof",
+                            "127.0.0.1",
+                            port,
+                            "--replica-protect-data",
+                            "no",
+                            "--propagation-error-behavior",
+                            "panic");
                     RespClient reads = replica.connect()) {
                 awaitInfo(reads, "master_link_status:up");
                 awaitInfo(reads, "diverged_command:LPUSH");

@@ -83,8 +83,8 @@ final class ReplicationProblems {
         if (!snapshot.text("diverged_command").isEmpty()) {
             found.critical(
                     "diverged",
-                    "This node has diverged from its primary because a replicated command failed.",
-                    "Run REPLICAOF host port to force a full resync.");
+                    "This node has diverged from its primary, because a replicated command failed or may have had another effect.",
+                    "Run REPLICAOF host port to force a full resync. After a failed command, the replica refuses reads and requests one by itself, at most once an hour.");
         }
     }
 

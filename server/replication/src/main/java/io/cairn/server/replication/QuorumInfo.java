@@ -40,6 +40,7 @@ final class QuorumInfo {
         if (configured == 0
                 || replication.mayLackCommittedWrites()
                 || replication.isTooFarBehindToLead()
+                || replication.hasWrongData()
                 || replication.promotionRefusal() != null) {
             return 0;
         }

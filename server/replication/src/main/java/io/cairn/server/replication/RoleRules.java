@@ -21,6 +21,8 @@ public final class RoleRules {
     private static final String FETCHING = "LOADING Cairn is fetching acknowledged writes from a replica";
     private static final String EMPTY = "LOADING This replica has not received the data of its primary yet";
 
+    private static final String WRONG_DATA =
+            "LOADING This replica has skipped a command of its primary, and needs a full resync";
     private static final String STEPS_DOWN = "MISCONF This primary cannot write to its disk, and its replicas can.";
 
     /** Sentinel names its connections {@code sentinel-ID-cmd} and {@code sentinel-ID-pubsub}. */
@@ -63,9 +65,9 @@ public final class RoleRules {
         return link == null ? null : "REDIRECT " + link.host() + ":" + link.port();
     }
 
-    /** Returns the error reply for a read of keys, or null if this node can tell which keys exist. */
+    /** Returns the error reply for a read of keys, or null if this node has data that it may serve. */
     public @Nullable String refusesKeys() {
-        return replication.lacksData() ? EMPTY : null;
+        return replication.lacksData() ? EMPTY : replication.hasWrongData() ? WRONG_DATA : null;
     }
 
     /** Returns the error reply for a read of stale data, or null if reads are allowed. */

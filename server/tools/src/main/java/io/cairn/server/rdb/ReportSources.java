@@ -125,6 +125,7 @@ final class ReportSources {
         try (interruption) {
             new Restorer(archive, clock, console::say, StepObserver.NONE)
                     .withRenamedCommands(renamedCommands)
+                    .withDivergence(true)
                     .restore(
                             Target.LATEST,
                             base -> {

@@ -49,6 +49,8 @@ public final class Restorer {
     private static final String OTHER_SOURCE =
             "use a backup of the primary, or start the replica with an empty directory";
 
+    private static final String OVERRIDE = "use a backup of the primary, or accept this data with --allow-diverged";
+
     /** Receives progress reports. */
     public interface Listener {
         /** A message for the user. */
@@ -80,6 +82,7 @@ public final class Restorer {
     private Map<String, String> renamedCommands = Map.of();
     private long collectedAt;
     private boolean restoresSettings;
+    private boolean allowsDivergence;
 
     /** Creates a restorer for an archive. */
     public Restorer(Archive archive, Clock clock, Listener listener, StepObserver steps) {
@@ -101,6 +104,12 @@ public final class Restorer {
         return this;
     }
 
+    /** Sets whether {@link #restore} accepts data that may differ from the primary's, which it does not by default. */
+    public Restorer withDivergence(boolean allows) {
+        allowsDivergence = allows;
+        return this;
+    }
+
     /**
      * Restores up to a target.
      *
@@ -110,7 +119,12 @@ public final class Restorer {
     public Result restore(Target target, Function<Manifest, EngineOptions> options, Expiring expiring)
             throws IOException {
         return restore(target, options, expiring.toString(), (restore, plan) -> {
-            reportSkipped(restore.context().keyspace().divergence());
+            Divergence divergence = restore.context().keyspace().divergence();
+            Divergence.First first = divergence.first();
+            if (first != null && !allowsDivergence) { // the directory stays, so that a run with the option resumes
+                throw new IOException(describe(first) + ", so the data may differ from the primary's: " + OVERRIDE);
+            }
+            reportSkipped(divergence);
             long expired = new Expiry(restore, expiring, plan.momentMillis(), clock.wallMillis()).apply();
             return new Result(restore.finish(), plan.position(), plan.momentMillis(), expired);
         });
@@ -125,12 +139,16 @@ public final class Restorer {
             Divergence.First first = restore.context().keyspace().divergence().first();
             if (first != null) {
                 restore.discard();
-                throw new IOException("command " + first.command() + " after offset " + first.offset()
-                        + (first.isSkipped() ? " failed (" : " is ambiguous (")
-                        + first.reason() + "), so the replica would differ from its primary: " + OTHER_SOURCE);
+                throw new IOException(
+                        describe(first) + ", so the replica would differ from its primary: " + OTHER_SOURCE);
             }
             return new Result(restore.finishAsReplica(plan.identity()), plan.position(), plan.momentMillis(), 0);
         });
+    }
+
+    private static String describe(Divergence.First first) {
+        return "command " + first.command() + " after offset " + first.offset()
+                + (first.isSkipped() ? " failed (" : " is ambiguous (") + first.reason() + ")";
     }
 
     /** Completes a directory whose WAL has been replayed. */
@@ -157,9 +175,12 @@ public final class Restorer {
         Catalog catalog = Catalog.read(archive);
         RestorePlan plan = RestorePlanner.plan(catalog, target, clock.wallMillis());
         Manifest base = plan.base();
-        if (mode.equals(AS_REPLICA) && base.hasDiverged()) {
-            throw new IOException("base backup " + base.name()
-                    + " was taken from a replica that had diverged from its primary: " + OTHER_SOURCE);
+        if (base.hasDiverged()) {
+            String fact = "base backup " + base.name() + " was taken from a replica that had diverged from its primary";
+            if (mode.equals(AS_REPLICA) || !allowsDivergence) {
+                throw new IOException(fact + ": " + (mode.equals(AS_REPLICA) ? OTHER_SOURCE : OVERRIDE));
+            }
+            listener.say(fact);
         }
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());

@@ -404,8 +404,10 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             return 0;
         }
         long ageMillis = replication.get().catchUp().ageMillis();
-        boolean isUseless =
-                ageMillis < 0 || !hasSynchronized(link) || replication.get().isTooFarBehindToLead();
+        boolean isUseless = ageMillis < 0
+                || !hasSynchronized(link)
+                || replication.get().isTooFarBehindToLead()
+                || replication.get().hasWrongData();
         return isUseless ? NEVER_MILLIS : ageMillis;
     }
 

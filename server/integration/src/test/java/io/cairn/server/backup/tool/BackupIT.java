@@ -653,8 +653,13 @@ final class BackupIT {
         try (Peer peer = Peer.startInstalled();
                 RespClient writes = new RespClient(peer.port())) {
             writes.succeed("SET", "text", "1");
-            try (RunningServer server =
-                            start("--archive-dir", archive.toString(), "--replicaof", "127.0.0.1 " + peer.port());
+            try (RunningServer server = start(
+                            "--archive-dir",
+                            archive.toString(),
+                            "--replicaof",
+                            "127.0.0.1 " + peer.port(),
+                            "--replica-protect-data",
+                            "no");
                     RespClient client = new RespClient(server.port())) {
                 Await.await(
                         "a base of it", () -> ToolRun.of("list", archive).out().contains(" 1 "));
@@ -664,7 +669,7 @@ final class BackupIT {
                 awaitArchived(client);
             }
         }
-        ToolRun run = ToolRun.of("restore", archive, restored);
+        ToolRun run = ToolRun.of("restore", archive, restored, "--allow-diverged");
         assertEquals(0, run.status(), run.messages());
         assertTrue(run.messages().contains("1 commands of the WAL failed"), run.messages());
         assertTrue(run.messages().contains("LPUSH"), run.messages());

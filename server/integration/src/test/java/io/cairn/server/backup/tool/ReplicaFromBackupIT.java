@@ -341,6 +341,8 @@ final class ReplicaFromBackupIT {
                     archive(),
                     "--repl-timeout",
                     "600",
+                    "--replica-protect-data",
+                    "no",
                     "--replicaof",
                     "127.0.0.1 " + listener.getLocalPort());
             try (Socket link = listener.accept()) {
@@ -354,10 +356,14 @@ final class ReplicaFromBackupIT {
                 awaitArchived(source.client);
                 Path replica = directory.resolve("replica");
                 assertRefused("would differ from its primary", "restore", archive(), replica, "--as-replica");
+                Path copy = directory.resolve("copy");
+                assertRefused("accept this data with --allow-diverged", "restore", archive(), copy);
+                ToolRun.succeed("restore", archive(), copy, "--allow-diverged");
                 source.run("BACKUP");
                 assertRefused("had diverged", "restore", archive(), replica, "--as-replica");
+                assertRefused("had diverged", "restore", archive(), replica);
                 ToolRun.succeed("verify", archive());
-                ToolRun.succeed("restore", archive(), replica);
+                ToolRun.succeed("restore", archive(), replica, "--allow-diverged");
                 try (Stream<Path> files = Files.walk(replica)) {
                     assertEquals(
                             List.of(),

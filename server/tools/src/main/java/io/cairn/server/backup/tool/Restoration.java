@@ -62,6 +62,12 @@ final class Restoration {
                     "Omit the users and directives that a group has shared, so that the server uses only its own files")
     private boolean omitsSettings;
 
+    @Option(
+            names = "--allow-diverged",
+            description =
+                    "Restore even if the archive is from a replica whose data differs, or may differ, from its primary's")
+    private boolean allowsDivergence;
+
     @Mixin
     private DataOptions data = new DataOptions();
 
@@ -79,6 +85,10 @@ final class Restoration {
 
     /** Refuses options that contradict each other. */
     void check() {
+        if (isReplica && allowsDivergence) {
+            throw new IllegalArgumentException(
+                    "--as-replica cannot be combined with --allow-diverged: a replica must have the data of its primary");
+        }
         if (isReplica && expiring != Expiring.AS_IT_WAS) {
             throw new IllegalArgumentException("--as-replica cannot be combined with --expired "
                     + expiring.name().toLowerCase(Locale.ROOT)
@@ -98,6 +108,7 @@ final class Restoration {
             Archive opened = archive.keys().open(location, BackupService.keyFile(data.of(directory)));
             Restorer restorer = new Restorer(opened, clock, progress, steps)
                     .withSettings(!omitsSettings)
+                    .withDivergence(allowsDivergence)
                     .withRenamedCommands(data.of(directory).renamedCommands());
             result = Threads.call(
                     "restore",
