@@ -335,6 +335,16 @@ public final class Replication {
         return follow(host, port, Intent.CHOSEN);
     }
 
+    /**
+     * Like {@link #follow}, for the winner of a failover. A replica keeps its data if the winner has another data set, unless
+     * an operator has just told it to replace that data.
+     */
+    public boolean followSuccessor(String host, int port) {
+        ReplicaLink current = link;
+        return follow(
+                host, port, current == null || current.intent() == Intent.CHOSEN ? Intent.CHOSEN : Intent.ELECTED);
+    }
+
     /** Like {@link #follow}, for the primary that this node has had before, at a new address or after a restart. */
     public void reconnect(String host, int port) {
         ReplicaLink current = link;

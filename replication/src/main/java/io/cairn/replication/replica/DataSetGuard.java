@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * so nodes that have each named the same data agree again. A replica of Redis names the data itself, and keeps that ID
  * until it accepts an empty snapshot or is pointed at an unrelated server.
  *
- * <p>An operator chooses a primary with REPLICAOF or CLUSTER REPLICATE, and an election does so too. A refused replica
+ * <p>An operator chooses a primary with REPLICAOF or CLUSTER REPLICATE. An election or a Sentinel does not. A refused replica
  * continues by itself when the primary has its data again, unless Redis denies it INFO.
  *
  * <p><i>Confined to the link thread.</i>
@@ -65,7 +65,7 @@ public final class DataSetGuard {
 
     // ---- readable by all threads
 
-    /** The intent of the link, which stops being {@link Intent#CHOSEN} with the first sync. */
+    /** The intent of the link, which stops being {@link Intent#CHOSEN} or {@link Intent#ELECTED} with the first sync. */
     Intent intent() {
         return intent;
     }
@@ -170,7 +170,7 @@ public final class DataSetGuard {
     void synced() {
         hasSynced = true;
         refusal = null;
-        if (intent == Intent.CHOSEN) {
+        if (intent == Intent.CHOSEN || intent == Intent.ELECTED) {
             intent = Intent.CONFIGURED;
         }
         record(GuardRecord.NONE);

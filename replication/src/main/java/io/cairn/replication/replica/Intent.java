@@ -6,8 +6,10 @@ package io.cairn.replication.replica;
  * <p><i>Immutable.</i>
  */
 public enum Intent {
-    /** An operator or an election has just chosen the primary, and the node accepts whatever data it has. */
+    /** An operator has just chosen the primary, or a failover has demoted this node. It accepts whatever data the primary has. */
     CHOSEN,
+    /** A failover has replaced this replica's primary. Nobody has compared the data, so the successor must have the same data set. */
+    ELECTED,
     /** The node reconnects to the primary in its configuration, and accepts other data only while it has none. */
     CONFIGURED,
     /** The node reconnects to the primary of its saved role. That address may have been reused since. */

@@ -17,6 +17,7 @@ import io.cairn.testing.nodes.Sentinels;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -350,6 +351,54 @@ class EmptiedPrimaryIT {
             node.awaitInfo("master_port:" + promoted.port(), "master_link_status:up");
             assertEquals("1", node.text("GET", "precious"));
         }
+    }
+
+    @Test
+    void sentinelDoesNotMakeTheLastCopyFollowTheSuccessorOfARefusedPrimary() throws IOException {
+        Node primary = cairn();
+        Node keeper = attach(cairn(), primary);
+        restartEmpty(primary);
+        awaitRefusal(keeper);
+        Node successor = cairn().startAsReplicaOf(primary);
+        successor.awaitInfo("master_link_status:up");
+        successor.promote();
+
+        try (RespClient sentinel = keeper.connect()) {
+            sentinel.succeed("CLIENT", "SETNAME", "sentinel-0123abcd-cmd");
+            sentinel.succeed("REPLICAOF", "127.0.0.1", successor.port());
+        }
+        awaitRefusal(keeper);
+        keeper.stop();
+        keeper.start().awaitInfo("master_port:" + successor.port());
+        awaitRefusal(keeper);
+
+        keeper.follow(successor);
+        keeper.awaitReply("0", "DBSIZE");
+    }
+
+    @Test
+    void electionDoesNotMakeTheLastCopyFollowTheSuccessorOfARefusedPrimary() throws IOException {
+        NodeGroup nodes = testbed.startClusterNodes(3);
+        Cluster.create(nodes, 1);
+        Node primary = nodes.get(0);
+        Node keeper = nodes.get(1);
+        Node successor = nodes.get(2);
+        primary.text("SET", "precious", "1");
+        keeper.awaitReply("1", "DBSIZE");
+        successor.awaitReply("1", "DBSIZE");
+        primary.stop();
+        Path empty = Files.createDirectory(testbed.directory().resolve("empty"));
+        Files.copy(primary.directory().resolve("nodes.conf"), empty.resolve("nodes.conf"));
+        primary.directory(empty).start();
+        keeper.awaitReply("code=primary_refused", "INFO", "health");
+        successor.text("CLUSTER", "REPLICATE", primary.id());
+        successor.awaitReply("0", "DBSIZE");
+        successor.awaitInfo("master_link_status:up");
+
+        successor.text("CLUSTER", "FAILOVER", "TAKEOVER");
+        keeper.awaitInfo("master_port:" + successor.port());
+        keeper.awaitReply("code=primary_refused", "INFO", "health");
+        assertEquals("1", keeper.text("DBSIZE"));
     }
 
     @Test

@@ -326,7 +326,9 @@ public final class ReplicationService implements AutoCloseable {
         configuration.note(Directives.REPLICAOF, host.isEmpty() ? "" : host + " " + ofPort);
         ReplicaLink link = replication.link();
         boolean isDecidedElsewhere = configuration.isYes(ClusterDirectives.ENABLED) || isInGroup.getAsBoolean();
-        if (link != null && link.intent() == Intent.CHOSEN && !isDecidedElsewhere) {
+        if (link != null
+                && (link.intent() == Intent.CHOSEN || link.intent() == Intent.ELECTED)
+                && !isDecidedElsewhere) {
             savedRole.trySave(configuration.text(Directives.REPLICAOF));
         } else {
             savedRole.keepOnlyFor(configuration.text(Directives.REPLICAOF));

@@ -86,10 +86,15 @@ final class RoleCommands {
             throw new CommandException("ERR Invalid master port");
         }
         String host = call.text(1);
-        if (defers(call, () -> replication.follow(host, (int) port)) || replication.follow(host, (int) port)) {
+        boolean isSentinel = RoleRules.isSentinel(Session.of(call).name());
+        if (defers(call, () -> follow(host, (int) port, isSentinel)) || follow(host, (int) port, isSentinel)) {
             return Reply.OK;
         }
         return Reply.simple("OK Already connected to specified master");
+    }
+
+    private boolean follow(String host, int port, boolean isSentinel) {
+        return isSentinel ? replication.followSuccessor(host, port) : replication.follow(host, port);
     }
 
     /**

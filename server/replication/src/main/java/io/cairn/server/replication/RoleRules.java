@@ -25,9 +25,6 @@ public final class RoleRules {
             "LOADING This replica has skipped a command of its primary, and needs a full resync";
     private static final String STEPS_DOWN = "MISCONF This primary cannot write to its disk, and its replicas can.";
 
-    /** Sentinel names its connections {@code sentinel-ID-cmd} and {@code sentinel-ID-pubsub}. */
-    private static final String SENTINEL_PREFIX = "sentinel-";
-
     private final Engine engine;
     private final Replication replication;
     private volatile int minReplicas;
@@ -54,9 +51,14 @@ public final class RoleRules {
         return tooFew ? NOREPLICAS : null;
     }
 
+    /** Sentinel names its connections {@code sentinel-ID-cmd} and {@code sentinel-ID-pubsub}. */
+    static boolean isSentinel(String clientName) {
+        return clientName.startsWith("sentinel-");
+    }
+
     /** Returns the error reply to a PING that makes a Sentinel fail this primary over, or null. */
     public @Nullable String refusesPing(String clientName) {
-        return clientName.startsWith(SENTINEL_PREFIX) && replication.shouldStepDown() ? STEPS_DOWN : null;
+        return isSentinel(clientName) && replication.shouldStepDown() ? STEPS_DOWN : null;
     }
 
     /** Returns the {@code REDIRECT} error that points to this node's primary, or null on a primary. */

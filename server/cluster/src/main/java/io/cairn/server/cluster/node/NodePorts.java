@@ -98,12 +98,18 @@ public interface NodePorts {
     /** Returns whether the node has its data, and its storage would take the writes of a primary. */
     boolean canLead();
 
-    /**
-     * Starts replicating from the given primary. Of several pending role changes, the last one wins.
-     *
-     * @param isChosen whether an operator or an election has just chosen that primary, so that its data may replace any other
-     */
-    void follow(String ip, int port, boolean isChosen);
+    /** Why a node follows a primary, in ascending order of the data that it may lose. */
+    enum Following {
+        /** The primary is the same as before, after a restart or at a new address. */
+        SAME,
+        /** A failover has replaced the primary of this node's shard. */
+        SUCCESSOR,
+        /** An operator has named the primary, or this node moves to another shard. Its data may replace any other. */
+        CHOSEN
+    }
+
+    /** Starts replicating from the given primary. Of several pending role changes, the last one wins. */
+    void follow(String ip, int port, Following reason);
 
     /**
      * Promotes the local replica to a primary, after applying everything that it has received. If that leads to a

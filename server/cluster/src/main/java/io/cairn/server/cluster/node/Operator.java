@@ -109,7 +109,7 @@ final class Operator {
                 "To set a master the node must be empty and without assigned slots.");
         if (myself.primary() != primary) {
             manualFailover.end();
-            role.follow(primary);
+            role.choose(primary);
         } else {
             role.followAgain();
         }

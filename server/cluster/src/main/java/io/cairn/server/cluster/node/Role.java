@@ -3,6 +3,7 @@ package io.cairn.server.cluster.node;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.bus.OpenSlots;
 import io.cairn.server.cluster.bus.PromotionReason;
+import io.cairn.server.cluster.node.NodePorts.Following;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,7 +29,7 @@ final class Role {
     private long changes;
     private long flushedChange; // The latest change that ends with a flush.
     private boolean isLeading;
-    private boolean isChosen; // Replication has yet to hear of a new primary, as opposed to a new address.
+    private Following pending = Following.SAME; // What replication has yet to hear.
     private volatile PromotionReason promotionReason = PromotionReason.UNKNOWN;
 
     Role(KnownNodes nodes, NodePorts ports, Messenger messenger) {
@@ -42,6 +43,12 @@ final class Role {
         onNewPrimary = listener;
     }
 
+    /** Makes this node a replica of the primary that an operator has named. */
+    void choose(KnownNode primary) {
+        pending = Following.CHOSEN;
+        follow(primary);
+    }
+
     /** Makes this node a replica of the given primary. */
     void follow(KnownNode primary) {
         KnownNode myself = nodes.myself();
@@ -51,7 +58,8 @@ final class Role {
         isLeading = false;
         if (myself.primary() != primary) {
             followed = "";
-            isChosen = true;
+            boolean isFailover = pending != Following.CHOSEN && myself.shard().equals(primary.shard());
+            pending = isFailover ? Following.SUCCESSOR : Following.CHOSEN;
             onNewPrimary.run();
         }
         followedMillis = ports.nowMillis();
@@ -96,7 +104,7 @@ final class Role {
     /** Repeats the request to replicate, which starts a full resync if the data is corrupt or has diverged. */
     void followAgain() {
         followed = "";
-        isChosen = true;
+        pending = Following.CHOSEN;
         followData();
     }
 
@@ -107,8 +115,8 @@ final class Role {
             String at = primary.ip() + " " + port;
             if (!followed.equals(at)) {
                 followed = at;
-                ports.follow(primary.ip(), port, isChosen);
-                isChosen = false;
+                ports.follow(primary.ip(), port, pending);
+                pending = Following.SAME;
             }
         }
     }

@@ -469,13 +469,13 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     @Override
-    public void follow(String ip, int port, boolean isChosen) {
+    public void follow(String ip, int port, Following reason) {
         changeRole(0, roleChanges.incrementAndGet(), () -> {
             beforeFollowing.run();
-            if (isChosen) {
-                replication.get().follow(ip, port);
-            } else {
-                replication.get().reconnect(ip, port);
+            switch (reason) {
+                case SAME -> replication.get().reconnect(ip, port);
+                case SUCCESSOR -> replication.get().followSuccessor(ip, port);
+                case CHOSEN -> replication.get().follow(ip, port);
             }
         });
     }

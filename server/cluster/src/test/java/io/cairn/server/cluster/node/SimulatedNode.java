@@ -594,7 +594,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public void follow(String ip, int port, boolean isChosen) {
+    public void follow(String ip, int port, Following reason) {
         long change = ++roleChanges;
         onRoleThread(world.random.nextInt(50), () -> {
             if (change == roleChanges) {
