@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *       {@link Wal#onDurable}.
  *   <li>{@link SyncPolicy#EVERYSEC}: syncs one second after the last sync, if anything was appended.
  *   <li>{@link SyncPolicy#NO}: does not sync periodically.
- *   <li>Every policy also syncs when a segment is full and when a position is requested.
+ *   <li>Every policy also syncs when a segment is full, when a position is requested, and shortly after one is
+ *       {@linkplain #hasten hastened}.
  * </ul>
  *
  * <p>Life cycle: {@link #start} runs the {@code wal-sync} thread until {@link #close}; simulations call
@@ -32,9 +33,13 @@ public final class GroupSync implements AutoCloseable {
     private static final Logger logger = LoggerFactory.getLogger(GroupSync.class);
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** Readers that follow the WAL would otherwise cause thousands of syncs per second on a fast disk. */
+    static final long HASTENED_PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
     private final Wal wal;
     private final LongSupplier nanoTime;
     private final AtomicLong requested = new AtomicLong();
+    private final AtomicLong hastened = new AtomicLong();
     private volatile @Nullable Thread thread;
     private Subscription appends = () -> {};
     private volatile boolean stopping;
@@ -61,13 +66,22 @@ public final class GroupSync implements AutoCloseable {
      * and is clamped to the end.
      */
     public void requestSync(long position) {
+        raise(requested, position);
+    }
+
+    /** Like {@link #requestSync}, but the sync keeps a few milliseconds of distance from the previous one. */
+    public void hasten(long position) {
+        raise(hastened, position);
+    }
+
+    private void raise(AtomicLong wanted, long position) {
         long target = Math.min(position, wal.end());
         if (target <= wal.durable()) {
             return;
         }
-        long before = requested.get();
-        while (before < target && !requested.compareAndSet(before, target)) {
-            before = requested.get();
+        long before = wanted.get();
+        while (before < target && !wanted.compareAndSet(before, target)) {
+            before = wanted.get();
         }
         LockSupport.unpark(thread);
     }
@@ -97,12 +111,19 @@ public final class GroupSync implements AutoCloseable {
         if (wal.rolled() > 0 || requested.get() > wal.durable()) {
             return true;
         }
+        if (isHastened() && now - lastSyncNanos >= HASTENED_PERIOD_NANOS) {
+            return true;
+        }
         boolean dirty = wal.end() > wal.durable();
         return switch (wal.policy()) {
             case ALWAYS -> dirty;
             case EVERYSEC -> dirty && now - lastSyncNanos >= PERIOD_NANOS;
             case NO -> false;
         };
+    }
+
+    private boolean isHastened() {
+        return hastened.get() > wal.durable();
     }
 
     /** Starts the sync thread. */
@@ -124,8 +145,7 @@ public final class GroupSync implements AutoCloseable {
         while (!stopping) {
             try {
                 if (!runOnce()) {
-                    long remainingNanos = lastSyncNanos + PERIOD_NANOS - nanoTime.getAsLong();
-                    LockSupport.parkNanos(this, remainingNanos > 0 ? remainingNanos : PERIOD_NANOS);
+                    LockSupport.parkNanos(this, idleNanos());
                 }
             } catch (IOException e) {
                 if (!stopping) {
@@ -138,6 +158,14 @@ public final class GroupSync implements AutoCloseable {
                 return;
             }
         }
+    }
+
+    private long idleNanos() {
+        long sinceNanos = nanoTime.getAsLong() - lastSyncNanos;
+        if (isHastened()) {
+            return HASTENED_PERIOD_NANOS - sinceNanos;
+        }
+        return sinceNanos < PERIOD_NANOS ? PERIOD_NANOS - sinceNanos : PERIOD_NANOS;
     }
 
     /** Stops the thread and waits for it to exit. {@link Wal#close} syncs whatever remains. */

@@ -79,6 +79,25 @@ class GroupSyncTest {
     }
 
     @Test
+    void hastenedSyncsKeepTheirDistance() throws IOException {
+        try (Wal wal = open(directory, "boot", SyncPolicy.NO);
+                GroupSync sync = new GroupSync(wal, nanos::get)) {
+            for (int i = 0; i < 2; i++) {
+                append(wal, "a");
+                sync.hasten(wal.end());
+                nanos.addAndGet(GroupSync.HASTENED_PERIOD_NANOS - 1);
+                assertFalse(sync.runOnce());
+                nanos.incrementAndGet();
+                assertTrue(sync.runOnce());
+                assertEquals(wal.end(), wal.durable());
+            }
+            append(wal, "b");
+            pass(5000);
+            assertFalse(sync.runOnce());
+        }
+    }
+
+    @Test
     void requestBeyondTheEndDoesNotSyncForever() throws IOException {
         try (Wal wal = open(directory, "boot", SyncPolicy.NO);
                 GroupSync sync = new GroupSync(wal, nanos::get)) {

@@ -81,6 +81,7 @@ public final class Checkpoint implements Closeable {
                 view.close();
                 throw new IllegalStateException("checkpoint has no applied state");
             }
+            keyspace.syncWal(state.offset()); // Its readers cannot roll back, and the memory engine flushes nothing.
             pin.advance(state.offset());
             return new Checkpoint(path, view, state, dataSet, pin, accesses);
         } catch (RuntimeException e) {

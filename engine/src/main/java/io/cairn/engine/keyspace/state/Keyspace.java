@@ -119,12 +119,19 @@ public final class Keyspace implements AutoCloseable {
         this.readPool = disk == null ? null : disk.readPool();
     }
 
+    /** Makes the WAL durable up to an offset, unless it is closed or has failed. */
+    public void syncWal(long offset) {
+        if (wal instanceof Wal log && log.durable() < offset) {
+            sync(log);
+        }
+    }
+
     /** Syncs the WAL before a flush. Otherwise a power failure could leave the rows ahead of it and force a new WAL. */
     private static void sync(Wal log) {
         try {
             log.sync();
         } catch (IOException e) {
-            LOG.debug("flushing without a WAL sync: the WAL is closed or has already failed", e);
+            LOG.debug("continuing without a WAL sync: the WAL is closed or has already failed", e);
         }
     }
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.tool.ServerSession;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
@@ -30,6 +31,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads the change feed of single servers, asynchronous replicas and shards. */
 class ChangesIT {
@@ -101,6 +104,39 @@ class ChangesIT {
         Page none = Page.read(node, page.transactions().get(5).position(), "MATCH", "none");
         assertEquals(List.of(), none.texts());
         assertEquals(0, none.lag());
+    }
+
+    private static void assertSynced(Node node, String position) throws IOException {
+        long durable = Long.parseLong(Await.field(node.text("INFO", "everything"), "wal_durable"));
+        long offset = Objects.requireNonNull(Position.parse(position)).offset();
+        assertTrue(offset > 0 && durable >= offset, "durable=" + durable + " offset=" + offset + " on " + node);
+    }
+
+    /** With this policy, only a consumer causes a sync. */
+    @ParameterizedTest
+    @ValueSource(strings = {"rocksdb", "memory"})
+    void deliversOnlySyncedWritesWithoutAQuorum(String engine) throws IOException {
+        Node primary = start("--appendfsync", "no", "--engine", engine);
+        Node replica = testbed.add(Program.IN_PROCESS, "--appendfsync", "no").startAsReplicaOf(primary);
+        for (Node node : List.of(primary, replica)) {
+            primary.text("SET", "a", 1);
+            NodeGroup.of(primary, replica).awaitInSync(1);
+            String position = Page.present(node);
+            assertSynced(node, position);
+            RespClient waiting = testbed.closeLater(node.connect());
+            block(node, waiting, 1, position, "MATCH", "b");
+            primary.text("SET", "b", 1);
+            Page page = Page.of(waiting.receive());
+            assertEquals(List.of("0 [b] [SET, b, 1]"), page.texts());
+            assertSynced(node, page.next());
+        }
+
+        primary.text("SET", "c", 1);
+        try (ServerSession session = ServerSession.open("127.0.0.1", primary.port(), Await.PATIENCE_MILLIS)) {
+            long offset = Long.parseLong(primary.field("master_repl_offset"));
+            session.committedSnapshot();
+            assertSynced(primary, new Position(0, offset, 0, false, 0, -1).toString());
+        }
     }
 
     @Test

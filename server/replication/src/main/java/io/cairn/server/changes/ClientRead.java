@@ -15,6 +15,7 @@ import io.cairn.wal.RecordCursor;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of CHANGES READ, from its deferral to its reply. It is either queued for or running on a pool thread, or among the
- * {@link BlockedReads}.
+ * One call of CHANGES READ, from its deferral to its reply. It is queued for or running on a pool thread, or among the
+ * {@link BlockedReads}, or its reply is in a {@link SyncWait}.
  *
  * <pre>
  *   reply       = [next-position, lag, [transaction ...]]
@@ -41,6 +42,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClientRead.class);
     private static final String NO_PERMISSION = "NOPERM CHANGES READ needs the permission to read all keys";
+    private static final String NOT_SYNCED = "TRYAGAIN The WAL has failed before the next changes were synced";
 
     private final Context context;
     private final Session session;
@@ -49,6 +51,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     private final Deferral deferral;
     private final AtomicBoolean isEnded = new AtomicBoolean();
     private volatile @Nullable Position position;
+    private volatile CompletableFuture<Boolean> isDurable = CompletableFuture.completedFuture(true); // of the reply
     private volatile boolean mayBlock;
     private volatile Runnable cancelTimer = () -> {};
 
@@ -110,7 +113,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         if (reply == null) {
             heap.close();
         } else {
-            answer(reply, heap::close);
+            answerWhenDurable(reply, heap::close);
         }
     }
 
@@ -145,6 +148,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         if (next == null) {
             throw new CommandException("TRYAGAIN This node does not know yet which of its writes are committed");
         }
+        isDurable = SyncWait.begin(context.engine(), now.wal(), now.syncNeeded(next));
         return Reply.array(List.of(
                 Reply.bulk(next.encode()),
                 Reply.integer(now.lag(next, batch != null)),
@@ -210,6 +214,11 @@ final class ClientRead implements Suspension, BlockedReads.Read {
             items[i] = Reply.bulk(strings.get(i));
         }
         return Reply.array(Arrays.asList(items));
+    }
+
+    @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
+    private void answerWhenDurable(Reply reply, Runnable release) {
+        isDurable.thenAccept(isSynced -> answer(isSynced ? reply : Reply.error(NOT_SYNCED), release));
     }
 
     /** @param release runs once the client's output accounts for the reply */

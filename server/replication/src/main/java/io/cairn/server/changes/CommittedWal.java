@@ -63,6 +63,14 @@ record CommittedWal(
         }
     }
 
+    /**
+     * The offset up to which the WAL must be durable before a consumer gets a position. A quorum makes that unnecessary.
+     * A part of a transaction waits for the whole transaction.
+     */
+    long syncNeeded(Position position) {
+        return isLimited ? 0 : position.isInTransaction() ? end : Math.min(position.offset(), end);
+    }
+
     /** Whether another sample judges positions alike, although it may have another start and end. */
     boolean isLike(CommittedWal other) {
         return wal == other.wal
