@@ -163,6 +163,7 @@ public final class Failover {
             }
             if (isTarget
                     && feed.hello().canTakeOver()
+                    && feed.lackedCommand() == null
                     && feed.state() == ReplicaFeed.State.ONLINE
                     && feed.acknowledged() >= engine.offset()) {
                 return feed;

@@ -2,6 +2,7 @@ package io.cairn.wal;
 
 import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -45,6 +46,14 @@ public final class Region {
     /** The length in bytes, at least 1. */
     public int length() {
         return length;
+    }
+
+    /** Fills a buffer with the bytes from an offset within this region. */
+    public void read(ByteBuffer target, int offset) throws IOException {
+        file.readFully(target, filePosition() + offset);
+        if (target.hasRemaining()) {
+            throw new CorruptWalException(file.name(), position + offset, "segment file is shorter than expected");
+        }
     }
 
     /** Releases the reference to the file. Idempotent. */

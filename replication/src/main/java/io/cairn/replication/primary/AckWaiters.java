@@ -20,11 +20,19 @@ public final class AckWaiters {
      * @param replicas required number of replicas
      * @param skipsWithheld whether a replica that is sent only committed bytes needs no others while this node cannot
      *     commit. That suits a shutdown, but not a client that waits for its own writes.
+     * @param needsAllWrites whether a replica that has skipped one of the {@link UnsupportedCommands} does not count. That
+     *     suits a client, but not a wait that only gives the replicas time to catch up.
      */
-    public record Wanted(long offset, boolean synced, boolean local, int replicas, boolean skipsWithheld) {
-        /** Requires the whole offset of every replica. */
+    public record Wanted(
+            long offset, boolean synced, boolean local, int replicas, boolean skipsWithheld, boolean needsAllWrites) {
+        /** Requires every replica to have received the whole offset. */
         public Wanted(long offset, boolean synced, boolean local, int replicas) {
-            this(offset, synced, local, replicas, false);
+            this(offset, synced, local, replicas, false, false);
+        }
+
+        /** Returns the same requirement for a client, to which the replicas confirm its writes. */
+        public Wanted byClient() {
+            return new Wanted(offset, synced, local, replicas, skipsWithheld, true);
         }
     }
 

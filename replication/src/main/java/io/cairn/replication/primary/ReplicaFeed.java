@@ -37,6 +37,9 @@ import org.slf4j.LoggerFactory;
  * <p>A replica that takes no part in the failover protocol cannot roll back, so it gets a snapshot and the WAL only up to
  * the {@link CommitHorizon}.
  *
+ * <p>The stream for a Redis or Valkey replica is {@linkplain UnsupportedScan scanned} before it is sent, so the replica never
+ * acknowledges a command that it lacks before this feed knows that.
+ *
  * <p>The accessors marked as readable by all threads may be called from any thread.
  *
  * <p><i>Confined to the connection's thread.</i>
@@ -88,6 +91,8 @@ public final class ReplicaFeed {
     private volatile boolean isCorrupt;
     private volatile boolean canLead; // according to its last acknowledgement
     private volatile boolean isBehind;
+    private final @Nullable UnsupportedScan scan; // null unless the replica runs Redis or Valkey
+    private volatile @Nullable String lackedCommand;
     private final RecordBoundaries boundaries;
     private final FeedHeartbeats heartbeats;
     private final FeedMessages messages;
@@ -134,6 +139,9 @@ public final class ReplicaFeed {
         this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
                 ? new FeedDocument(shared, member.report().node(), peer, this::limit)
                 : null;
+        this.scan = hello.isCairn() || hello.listeningPort() == 0
+                ? null
+                : new UnsupportedScan(new UnsupportedCommands(hello.dialect()));
         this.toldDialects = hello.toldDialects();
         this.lastReceivedMillis = nowMillis;
         this.keepaliveMillis = nowMillis;
@@ -201,6 +209,11 @@ public final class ReplicaFeed {
     /** Whether the replica has reported a corrupt data file. */
     public boolean isCorrupt() {
         return isCorrupt;
+    }
+
+    /** The first of the {@link UnsupportedCommands} that the replica was sent since its last full resync, or null. */
+    public @Nullable String lackedCommand() {
+        return lackedCommand;
     }
 
     /** The monotonic time of the last message from the replica. */
@@ -299,6 +312,7 @@ public final class ReplicaFeed {
     void continueFrom(long position, String id, Pin held, String reply) throws IOException {
         replicationId = id;
         pin = held;
+        lackedCommand = scan == null ? null : feeds.incomplete().lackedCommand(name());
         acknowledged = position;
         hasReportedOffset = true;
         answerPsync(reply);
@@ -417,6 +431,9 @@ public final class ReplicaFeed {
         isCorrupt = ack.isCorrupt();
         canLead = ack.canLead();
         isBehind = ack.isBehind();
+        if (!hasReportedOffset) { // the snapshot has replaced the replica's data
+            feeds.incomplete().set(name(), lackedCommand);
+        }
         hasReportedOffset = true;
         synced = Math.max(synced, ack.synced());
         if (offset > acknowledged) {
@@ -572,12 +589,35 @@ public final class ReplicaFeed {
                     drop("the dialect of JSON commands changed");
                     return;
                 }
+                findUnsupported(region);
                 sentPosition = region.position() + region.length();
                 feeds.sent(region.length());
                 peer.send(region);
             }
         } catch (IOException e) {
             drop("cannot read the WAL: " + e.getMessage());
+        }
+    }
+
+    private void findUnsupported(Region region) throws IOException {
+        if (scan == null || lackedCommand != null) {
+            return;
+        }
+        try {
+            scan.scan(region);
+        } catch (IOException e) {
+            region.release();
+            throw e;
+        }
+        String command = scan.found();
+        if (command != null) {
+            lackedCommand = command;
+            feeds.incomplete().set(name(), command);
+            LOG.warn(
+                    "replica lacks a command and skips it, so WAIT omits the replica until its next full resync replica={} command={} after_offset={}",
+                    name(),
+                    command,
+                    region.position());
         }
     }
 

@@ -59,6 +59,7 @@ public final class ReplicaFeeds {
     private final AckWaiters waiters = new AckWaiters(this);
     private final FullSyncBackoff fullSyncBackoff = new FullSyncBackoff();
     private final AbandonedSnapshots abandonedSnapshots = new AbandonedSnapshots();
+    private final IncompleteReplicas incomplete;
     private final StreamMessages messages = new StreamMessages();
     private final LongAdder sentBytes = new LongAdder();
     private final Queue<byte[][]> outOfBand = new ConcurrentLinkedQueue<>();
@@ -87,6 +88,7 @@ public final class ReplicaFeeds {
         this.throttle = new SnapshotThrottle(settings, clock);
         this.batch = new CommittableBatch(engine.context(), true);
         this.horizon = new CommitHorizon(engine);
+        this.incomplete = new IncompleteReplicas(engine.options().directory(), snapshots);
         engine.context().committed().onOffset(() -> feeds.forEach(ReplicaFeed::horizonMoved));
     }
 
@@ -218,6 +220,10 @@ public final class ReplicaFeeds {
         return abandonedSnapshots;
     }
 
+    IncompleteReplicas incomplete() {
+        return incomplete;
+    }
+
     void remove(ReplicaFeed feed) {
         feeds.remove(feed);
         waiters.check();
@@ -313,7 +319,10 @@ public final class ReplicaFeeds {
         boolean skips = wanted.skipsWithheld() && engine.context().committed().lacksReplicas();
         for (ReplicaFeed feed : feeds) {
             long offset = skips ? Math.min(wanted.offset(), feed.committedLimit()) : wanted.offset();
-            if (counts(feed) && (wanted.synced() ? feed.hasSynced(offset) : feed.hasAcknowledged(offset))) {
+            boolean isTrusted = !wanted.needsAllWrites() || feed.lackedCommand() == null;
+            if (counts(feed)
+                    && isTrusted
+                    && (wanted.synced() ? feed.hasSynced(offset) : feed.hasAcknowledged(offset))) {
                 replicas++;
             }
         }

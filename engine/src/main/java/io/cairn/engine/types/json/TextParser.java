@@ -182,7 +182,7 @@ public final class TextParser {
         }
     }
 
-    private static boolean fits(String digits) {
+    static boolean fits(String digits) {
         BigInteger value = new BigInteger(digits);
         return value.bitLength() <= (value.signum() < 0 ? Long.SIZE - 1 : Long.SIZE);
     }

@@ -79,7 +79,7 @@ public record Directive(
     private static final int MAX_ADDRESS_LENGTH = 45;
     private static final int MAX_PORT = 65_535;
     private static final Pattern OWN_FILE = Pattern.compile(
-            "CURRENT|LOCK|KNOWN-FILES|EVICTION|MAXDISK|PEERS|group-settings|cut-off|checkpoints|(gen|temp)-.*");
+            "CURRENT|LOCK|KNOWN-FILES|EVICTION|MAXDISK|PEERS|INCOMPLETE-REPLICAS|group-settings|cut-off|checkpoints|(gen|temp)-.*");
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d{1,40}(\\.\\d*)?|\\.\\d+)([eE][+-]?\\d{1,2})?");
     private static final List<String> CLIENT_CLASSES = List.of("normal", "slave", "pubsub");
 

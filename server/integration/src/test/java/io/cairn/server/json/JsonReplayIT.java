@@ -46,6 +46,7 @@ class JsonReplayIT {
             "JSON.SET k $.x.y 2",
             "JSON.DEL k $.o[0][?(@.p==1)]",
             "JSON.ARRAPPEND k $..* 1",
+            "JSON.SET k $.n 0.12345678901234567890123",
             "JSON.DEL k $a");
 
     @TempDir

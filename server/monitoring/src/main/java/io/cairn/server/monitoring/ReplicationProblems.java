@@ -97,6 +97,14 @@ final class ReplicationProblems {
                     "If this node has started on an empty or a wrong directory, start it on the right one, or promote such a replica. Otherwise run cairn status on these replicas, which names the remedy.");
         }
         snapshot.groups("slave").values().forEach(replica -> {
+            if (replica.has("lacks_command")) {
+                found.warning(
+                        "replica_lacks_command",
+                        "The replica " + replica.text("ip") + ":" + replica.text("port")
+                                + " has skipped writes, because it lacks " + replica.text("lacks_command")
+                                + ". WAIT does not count it.",
+                        "Do not promote it. Remove or upgrade it, or stop such writes and restart it without its data.");
+            }
             long lag = replica.number("lag_millis") / 1000;
             if (lag >= LAG_SECONDS) {
                 found.warning(

@@ -77,6 +77,8 @@ final class FailoverCommand {
         }
         if (host != null) {
             requireOnline(replicas, host, request.port());
+        } else if (replicas.stream().allMatch(feed -> feed.lackedCommand() != null)) {
+            throw new CommandException("ERR FAILOVER found only replicas that have skipped writes. Resynchronize one.");
         } else if (replicas.stream().allMatch(ReplicaFeed::isCorrupt)) {
             throw new CommandException(
                     "ERR FAILOVER found only replicas with corrupt data. Repair one, or name it with TO.");
@@ -92,6 +94,10 @@ final class FailoverCommand {
                 .orElseThrow(() -> new CommandException("ERR FAILOVER target HOST and PORT is not a replica."));
         if (target.state() != ReplicaFeed.State.ONLINE) {
             throw new CommandException("ERR FAILOVER target replica is not online.");
+        }
+        if (target.lackedCommand() != null) {
+            throw new CommandException(
+                    "ERR FAILOVER target replica has skipped writes, because it lacks " + target.lackedCommand() + ".");
         }
     }
 

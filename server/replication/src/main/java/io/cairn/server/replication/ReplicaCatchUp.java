@@ -88,7 +88,7 @@ public final class ReplicaCatchUp implements ServerCommands.Replicas {
         long offset = engine.offset();
         AckWaiters.Waiter waiter = feeds.waiters()
                 .waiter(
-                        new AckWaiters.Wanted(offset, false, false, replicas, true),
+                        new AckWaiters.Wanted(offset, false, false, replicas, true, false),
                         engine.clock().monotonicMillis() + millis,
                         reached -> {
                             logOutcome(reached, replicas, offset);

@@ -260,6 +260,10 @@ final class ReplicationInfo {
         if (feed.isCorrupt()) {
             replica.add("corrupt", 1);
         }
+        String lacked = feed.lackedCommand();
+        if (lacked != null) {
+            replica.add("lacks_command", lacked);
+        }
         return progress == null
                 ? replica
                 : replica.add("sync_perc", InfoValues.decimal(progress.percent(), 2))

@@ -55,7 +55,7 @@ final class WaitCommands {
         }
         int replicas = (int) Math.min(Integer.MAX_VALUE, call.integer(1));
         long timeoutMillis = Timeouts.millis(call, 2);
-        Wanted wanted = new Wanted(written(call), false, false, replicas);
+        Wanted wanted = new Wanted(written(call), false, false, replicas).byClient();
         return await(call, wanted, timeoutMillis, reached -> Reply.integer(reached.replicas()));
     }
 
@@ -76,7 +76,8 @@ final class WaitCommands {
         if (local == 1 && !engine.wal().isEnabled()) {
             throw new CommandException("ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
         }
-        Wanted wanted = new Wanted(written(call), true, local == 1, (int) Math.min(Integer.MAX_VALUE, replicas));
+        Wanted wanted =
+                new Wanted(written(call), true, local == 1, (int) Math.min(Integer.MAX_VALUE, replicas)).byClient();
         return await(call, wanted, timeoutMillis, WaitCommands::counts);
     }
 

@@ -109,6 +109,10 @@ final class ContentChecks {
 
     /** Finds the content that a snapshot for Redis or Valkey would silently omit. */
     private void checkWayBack() throws IOException {
+        String skipped = move.skippedWrites();
+        if (skipped != null) {
+            findings.problem(skipped, Move.RESYNCHRONIZE);
+        }
         InfoFields keyspace = source.info("keyspace");
         boolean hasExpiringFields = keyspace.values().keySet().stream()
                 .anyMatch(db -> keyspace.parts(db).number("subexpiry") > 0);
@@ -159,7 +163,9 @@ final class ContentChecks {
                 ServerSession session = source.address().connect()) {
             RdbReadOptions options =
                     RdbReadOptions.DEFAULT.withDatabases(Integer.MAX_VALUE).withSkipUnsupported(true);
-            new RdbReader(session.snapshot(), options).read(survey.sink(), survey);
+            RoundedDocuments rounded = new RoundedDocuments(survey.sink());
+            new RdbReader(session.snapshot(), options).read(rounded, survey);
+            rounded.report(findings);
         }
         return survey.finish(List.of(source.toString()));
     }

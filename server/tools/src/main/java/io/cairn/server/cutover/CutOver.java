@@ -86,6 +86,10 @@ final class CutOver {
         if (!awaitSuccessor(source.state(), pause)) {
             return null;
         }
+        String skipped = move.skippedWrites(); // a replica no longer lists its former replicas
+        if (skipped != null) {
+            throw new ToolException(skipped, Move.RESYNCHRONIZE);
+        }
         source.change("REPLICAOF", successor.address().host(), "0");
         source.saveDemotion(); // a refusal recurs, and is reported, when the final role is saved
         InfoFields last = source.state();

@@ -6,6 +6,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The servers and the limits of one migration.
@@ -16,6 +17,9 @@ import java.util.stream.Stream;
  */
 record Move(Participant source, List<Participant> targets, long maxPauseMillis, long timeoutMillis)
         implements Closeable {
+    /** The remedy for {@link #skippedWrites}. */
+    static final String RESYNCHRONIZE = "stop such writes, and start that replica empty";
+
     /** The target that becomes the primary. */
     Participant successor() {
         return targets.get(0);
@@ -32,6 +36,24 @@ record Move(Participant source, List<Participant> targets, long maxPauseMillis, 
 
     boolean isToGroup() {
         return targets.size() > 1;
+    }
+
+    /**
+     * Returns why the successor is known to lack writes of the source, or null. The source may know it by another address, so only
+     * the port is compared.
+     */
+    @Nullable
+    String skippedWrites() throws IOException {
+        if (successor().isCairn()) {
+            return null;
+        }
+        return source.state().numbered("slave").stream()
+                .filter(replica -> replica.has("lacks_command")
+                        && replica.number("port") == successor().address().port())
+                .map(replica -> "the replica " + replica.text("ip") + ":" + replica.text("port")
+                        + " has skipped writes of " + source + ", because it lacks " + replica.text("lacks_command"))
+                .findFirst()
+                .orElse(null);
     }
 
     GroupSetup group(Console console) {

@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.types.json.Document;
 import io.cairn.engine.types.json.InvalidJsonException;
 import io.cairn.engine.types.json.JsonValue;
+import io.cairn.engine.types.json.RoundedNumbers;
 import io.cairn.engine.types.json.TextParser;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
@@ -73,7 +74,10 @@ final class JsonCall {
         byte[] text = call.arg(index);
         work.spend(text.length / PARSED_BYTES_PER_STEP);
         try {
-            return TextParser.parse(text, work.isLimited() ? Work.MAX_DEPTH : Integer.MAX_VALUE, work::reserve);
+            TextParser.Parsed parsed =
+                    TextParser.parse(text, work.isLimited() ? Work.MAX_DEPTH : Integer.MAX_VALUE, work::reserve);
+            valkey.differIf("it keeps all digits of a number that is rounded here", () -> RoundedNumbers.occurIn(text));
+            return parsed;
         } catch (InvalidJsonException e) {
             throw new CommandException(e.problem());
         }
