@@ -48,6 +48,7 @@ class CommittedChangesIT {
         Node observer = add(Program.IN_PROCESS, "--replica-priority", "0").startAsReplicaOf(primary);
         Node chained = add(Program.IN_PROCESS).startAsReplicaOf(observer);
         List<Node> redises = List.of(redis(primary), redis(observer));
+        chained.awaitInfo("master_link_status:up"); // After a later full resync it would lack the position.
         primary.text("SET", "confirmed", 1);
         for (Node redis : redises) {
             redis.awaitReply("1", "EXISTS", "confirmed");
