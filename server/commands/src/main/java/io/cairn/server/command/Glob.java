@@ -1,6 +1,9 @@
 package io.cairn.server.command;
 
+import java.io.ByteArrayOutputStream;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * The glob patterns of KEYS, SCAN, PSUBSCRIBE and CONFIG GET, matched byte by byte as in Redis.
@@ -44,6 +47,35 @@ public final class Glob {
             prefix[length++] = pattern[at];
         }
         return Arrays.copyOf(prefix, length);
+    }
+
+    /** The runs of literal bytes, each of which every match contains. */
+    List<byte[]> literals() {
+        List<byte[]> runs = new ArrayList<>();
+        ByteArrayOutputStream run = new ByteArrayOutputStream();
+        for (int at = 0; at <= pattern.length; ) {
+            if (at < pattern.length && pattern[at] != '*' && pattern[at] != '?' && pattern[at] != '[') {
+                at += pattern[at] == '\\' && at + 1 < pattern.length ? 1 : 0;
+                run.write(pattern[at++]);
+                continue;
+            }
+            if (run.size() > 0) {
+                runs.add(run.toByteArray());
+                run.reset();
+            }
+            at = at < pattern.length && pattern[at] == '[' ? bracketEnd(at + 1) : at + 1;
+        }
+        return runs;
+    }
+
+    /** The index after a bracket whose content begins at an index. It takes the steps of {@link #matchBracket}. */
+    private int bracketEnd(int from) {
+        int p = from < pattern.length && pattern[from] == '^' ? from + 1 : from;
+        while (p < pattern.length && pattern[p] != ']') {
+            boolean isEscape = pattern[p] == '\\' && p + 1 < pattern.length;
+            p += isEscape ? 2 : p + 2 < pattern.length && pattern[p + 1] == '-' ? 3 : 1;
+        }
+        return Math.min(p + 1, pattern.length);
     }
 
     /** Whether {@code text} as a whole matches. */

@@ -2,6 +2,7 @@ package io.cairn.server.backup.restore;
 
 import io.cairn.engine.directory.NameRange;
 import io.cairn.server.command.Glob;
+import io.cairn.server.command.GlobSet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -14,13 +15,13 @@ import java.util.List;
  */
 public final class KeySelection {
     private final List<byte[]> patterns;
-    private final List<Glob> globs;
+    private final GlobSet globs;
     private final List<byte[]> names = new ArrayList<>(); // sorted and distinct
 
     /** Creates a selection, which is empty if both lists are. The arrays must not be modified afterwards. */
     public KeySelection(List<byte[]> patterns, List<byte[]> listed) {
         this.patterns = List.copyOf(patterns);
-        this.globs = patterns.stream().map(Glob::new).toList();
+        this.globs = new GlobSet(patterns);
         for (byte[] name : listed.stream().sorted(Arrays::compareUnsigned).toList()) {
             if (names.isEmpty() || !Arrays.equals(names.get(names.size() - 1), name)) {
                 names.add(name);
@@ -39,7 +40,7 @@ public final class KeySelection {
     }
 
     boolean isEverything() {
-        return globs.stream().anyMatch(Glob::matchesAll);
+        return globs.matchesAll();
     }
 
     /** The index of a key in {@link #names}, or a negative number. */
@@ -49,20 +50,15 @@ public final class KeySelection {
 
     /** As in KEYS, {@code *} also matches the empty name. */
     boolean contains(byte[] key) {
-        for (Glob glob : globs) {
-            if (glob.matchesAll() || glob.matches(key)) {
-                return true;
-            }
-        }
-        return indexOf(key) >= 0;
+        return globs.matches(key) || indexOf(key) >= 0;
     }
 
     /** Ranges that have all selected keys. */
     List<NameRange> ranges() {
         List<NameRange> ranges = new ArrayList<>();
-        for (int i = 0; i < globs.size(); i++) {
-            byte[] prefix = globs.get(i).prefix();
-            ranges.add(new NameRange(prefix, !Arrays.equals(prefix, patterns.get(i))));
+        for (byte[] pattern : patterns) {
+            byte[] prefix = new Glob(pattern).prefix();
+            ranges.add(new NameRange(prefix, !Arrays.equals(prefix, pattern)));
         }
         names.forEach(name -> ranges.add(new NameRange(name, false)));
         return ranges;

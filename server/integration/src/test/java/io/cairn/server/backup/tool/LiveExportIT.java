@@ -10,9 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
+import io.cairn.engine.directory.NameRange;
+import io.cairn.engine.directory.RangeWalk;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.resp.RequestEncoder;
 import io.cairn.platform.threads.Threads;
 import io.cairn.server.types.Sample;
@@ -33,6 +36,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -448,6 +452,20 @@ class LiveExportIT {
             assertEquals(0, dump.number("missing"));
             assertTrue(dump.messages.contains("this node's slots"), dump.messages);
             assertEquals(50, dump(address(node), "--keys", "{2}:*").names.size());
+
+            List<NameRange> ranges = IntStream.range(0, 2000)
+                    .mapToObj(i -> new NameRange(("t:" + i + ":1").getBytes(ISO_8859_1), true))
+                    .toList();
+            int[] steps = {0};
+            int found = 0;
+            Keyspace keyspace = node.context().keyspace();
+            try (RangeWalk walk = new RangeWalk(keyspace.store(), keyspace.state(), ranges, () -> steps[0]++)) {
+                while (walk.next()) {
+                    found++;
+                }
+            }
+            assertEquals(22, found);
+            assertTrue(steps[0] < 4 * 150, "the steps depend on the keys, not on the ranges: " + steps[0]);
         }
     }
 }
