@@ -32,13 +32,17 @@ final class IndexAvailabilityIT {
         docs.line("FT.ALTER docs SKIPINITIALSCAN SCHEMA ADD note TEXT");
         docs.line("HSET doc:0 colour blue size 7");
         docs.assertCount(1099, "red");
-        assertEquals("[1, doc:0, [size, 7]]", docs.line("FT.SEARCH docs word0 RETURN 1 size"));
+        assertEquals("[1, doc:0, [size, 7]]", docs.line("FT.SEARCH docs @text:word0 RETURN 1 size"));
         assertEquals("[blue, red]", docs.line("FT.TAGVALS docs colour"));
         assertContains("1100", docs.line("FT.AGGREGATE docs * GROUPBY 0 REDUCE COUNT 0"));
         assertTrue(docs.line("FT.INFO docs").matches(".*note.*num_docs, 1100,.* indexing, 1,.*"));
         docs.text("CONFIG", "SET", "search-timeout", 1);
-        for (String query :
-                List.of("SEARCH docs @note:x", "SEARCH docs * SORTBY size", "AGGREGATE docs * GROUPBY 1 @size")) {
+        for (String query : List.of(
+                "SEARCH docs @note:x",
+                "SEARCH docs word0",
+                "SEARCH docs -word*",
+                "SEARCH docs * SORTBY size",
+                "AGGREGATE docs * GROUPBY 1 @size")) {
             assertContains("INDEXING", docs.line("FT." + query + " TIMEOUT 0"));
         }
 

@@ -49,6 +49,7 @@ final class TermParser {
     /** Parses one element in TEXT fields. Returns null if it has only stop words. */
     @Nullable
     Condition text(List<Field> fields) {
+        schema.requireCompleteScope(fields);
         if (!fields.isEmpty() && fields.size() < schema.textFields().size()) {
             schema.refuseWith("NOFIELDS", "a search in some of the TEXT fields");
         }

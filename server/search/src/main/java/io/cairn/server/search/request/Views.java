@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A query waits for an index that is not ready, without a thread or a lock. A transaction that has itself created
  * the index or swapped the database cannot wait for that, and reads all keys instead. While the index has a
- * predecessor, that answers the queries that name no added field.
+ * predecessor, that answers the queries that neither name nor search an added field.
  */
 final class Views {
     private static final int ATTEMPTS_WITHOUT_LOCKS = 2;

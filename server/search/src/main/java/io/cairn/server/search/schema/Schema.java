@@ -45,6 +45,7 @@ public final class Schema {
     private final List<Field> fields;
     private final List<Field> fieldsByPriority;
     private final List<Field> textFields;
+    private final boolean lacksTextField; // of the altered schema
     private final Analyzer analyzer;
     private final double score;
     private final boolean hasCurrentLayout;
@@ -57,6 +58,7 @@ public final class Schema {
     public Schema(IndexDefinition definition) {
         byName = new LinkedHashMap<>();
         alteredByName = Map.of();
+        lacksTextField = false;
         hasCurrentLayout = true;
         try {
             declared = IndexSchema.parse(definition.arguments());
@@ -108,6 +110,7 @@ public final class Schema {
         fields = former.fields;
         fieldsByPriority = former.fieldsByPriority;
         textFields = former.textFields;
+        lacksTextField = altered.textFields.size() > textFields.size();
         analyzer = former.analyzer;
         score = former.score;
     }
@@ -119,6 +122,14 @@ public final class Schema {
      */
     public Schema before(Schema altered, boolean hasCurrentLayout) {
         return new Schema(this, altered, hasCurrentLayout);
+    }
+
+    /** Throws an {@link AddedFieldException} if these are the default {@link #textFields}, and the altered schema has more. */
+    @SuppressWarnings("ReferenceEquality") // A query that names the same fields does not search the added ones.
+    public void requireCompleteScope(List<Field> scope) {
+        if (lacksTextField && scope == textFields) {
+            throw new AddedFieldException("texts");
+        }
     }
 
     /** Throws an {@link AddedFieldException} if the files count the positions of each field from 0. */
