@@ -65,6 +65,7 @@ final class SnapshotSender {
     private volatile @Nullable ChunkSource chunks;
     private volatile @Nullable RdbWriter plain;
     private long writtenMillis; // of the last bytes of a plain RDB stream
+    private final boolean isForFile;
     private boolean exportsIndexes;
 
     /**
@@ -85,6 +86,7 @@ final class SnapshotSender {
         this.options = RdbWriteOptions.STREAM.withDialect(hello.dialect());
         this.contents = hello.contents();
         this.isToCairn = hello.isCairn();
+        this.isForFile = hello.rdbOnly();
         this.isToTool = isToCairn && hello.rdbOnly();
         this.output = output;
         this.start = start;
@@ -221,7 +223,7 @@ final class SnapshotSender {
             checkpoint.drainLibraries(writer);
         }
         if (contents == ReplicaHello.Contents.ALL) {
-            if (isToCairn) {
+            if (isToCairn || (isForFile && !exportsIndexes)) {
                 writer.indexesForCairn(checkpoint.indexes());
             } else if (exportsIndexes) {
                 writer.indexesForRedis(checkpoint.indexes());

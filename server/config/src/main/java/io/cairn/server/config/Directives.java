@@ -216,7 +216,7 @@ public final class Directives {
             .directive(Kind.YES_NO, "rdb-search-indexes", "no")
             .shared()
             .doc(
-                    "Whether RDB files, and snapshots for replicas other than Cairn, contain the definitions of search indexes. Redis without its search module and Valkey refuse such data.");
+                    "Whether RDB files, and snapshots for replicas other than Cairn, define the search indexes in the form of Redis, which Valkey and Redis without its search module refuse. Otherwise RDB files define them in a form that only Cairn reads.");
     public static final Directive LOAD_RDB = WAL_AND_DURABILITY
             .directive(Kind.TEXT, "load-rdb", "")
             .fixed()

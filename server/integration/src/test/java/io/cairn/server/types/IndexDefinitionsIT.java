@@ -89,12 +89,14 @@ final class IndexDefinitionsIT {
     }
 
     @Test
-    void areInRdbFilesOnlyOnRequest() throws IOException {
+    void areInRdbFilesInTheFormOfCairnOrOfRedis() throws IOException {
         try (RunningServer server = RunningServer.start();
                 RespClient client = new RespClient(server.port());
                 ScriptedPrimary primary = new ScriptedPrimary(client)) {
             define(primary, client);
-            assertEquals(List.of(), savedAndLoaded(server, client));
+            assertEquals(
+                    List.of("current"),
+                    savedAndLoaded(server, client).getFirst().aliases());
             client.succeed("CONFIG", "SET", "rdb-search-indexes", "yes");
             IndexDefinition loaded = savedAndLoaded(server, client).get(0);
             assertEquals(List.of("current"), loaded.aliases());

@@ -121,16 +121,14 @@ public final class DumpFile implements SnapshotSource {
                 .withCompression(configuration.isYes(Directives.RDBCOMPRESSION));
     }
 
-    /** Writes the function libraries and, depending on the configuration, the search indexes. */
+    /** Writes the function libraries and the definitions of the search indexes. */
     public void writeDefinitions(Checkpoint checkpoint, RdbWriter writer) throws IOException {
         checkpoint.drainLibraries(writer);
         List<IndexDefinition> indexes = checkpoint.indexes();
         if (configuration.isYes(Directives.RDB_SEARCH_INDEXES)) {
             writer.indexesForRedis(indexes);
-        } else if (!configuration.isYes(Directives.WAL)) {
-            writer.indexesForCairn(indexes); // a restart has no other source, and Redis ignores these fields
-        } else if (!indexes.isEmpty()) {
-            LOG.info("the dump file omits the search indexes (rdb-search-indexes is no) indexes={}", indexes.size());
+        } else {
+            writer.indexesForCairn(indexes); // Redis and Valkey ignore these fields
         }
     }
 

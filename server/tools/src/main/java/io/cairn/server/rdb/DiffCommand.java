@@ -50,7 +50,7 @@ import picocli.CommandLine.Parameters;
                     + " has received nothing.",
             "- Delivery times and counts of pending entries. Redis and Valkey do not always replicate a"
                     + " repeated read.",
-            "- Search indexes, if one side has none. Cairn saves them only with rdb-search-indexes yes."
+            "- Search indexes, if one side has none. Redis gets them only with rdb-search-indexes yes."
         },
         exitCodeOnExecutionException = 2,
         exitCodeList = {"0:The files have the same contents", "1:They differ"})
@@ -216,7 +216,7 @@ final class DiffCommand implements Callable<Integer> {
         if (explainedIndexes > 0) {
             console.say(explainedIndexes + " search indexes were not compared, because the "
                     + (sidesWithIndexes.get(0) ? "right" : "left")
-                    + " side has none; Cairn saves them only with rdb-search-indexes yes, and --strict lists them");
+                    + " side has none; Redis gets them only with rdb-search-indexes yes, and --strict lists them");
         }
     }
 }

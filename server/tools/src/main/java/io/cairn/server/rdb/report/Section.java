@@ -99,7 +99,7 @@ record Section(String title, List<String> columns, List<List<String>> rows) {
 
     private static String indexes(Report report) {
         if (report.indexes().isEmpty()) {
-            return "none counted; an RDB file of Cairn has them only with rdb-search-indexes yes";
+            return "none counted";
         }
         long graphBytes = report.estimate().graphBytes();
         return "about " + size(report.estimate().searchIndexBytes()) + " more on disk"
