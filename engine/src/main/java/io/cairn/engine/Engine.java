@@ -380,17 +380,19 @@ public final class Engine implements Closeable {
     // ---- checkpoint and replacement
 
     /**
-     * Keeps a copy of the data in {@code replaced/} for the operator's review, unless the node has no WAL. The caller is
-     * about to delete keys that no other node may have. Calls must not overlap.
+     * Keeps a copy of the data in {@code replaced/}, unless the node has no WAL. The caller is about to delete keys that no
+     * other node may have. Calls must not overlap.
+     *
+     * @param needsReview whether to report the copy and to keep it without an age limit
      */
-    public void keepCopy() throws IOException {
+    public void keepCopy(boolean needsReview) throws IOException {
         if (!options.log()) {
             return;
         }
         LocalFiles.deleteRecursively(data.unfinishedCopy());
         try (Checkpoint checkpoint = checkpoint()) {
             long keys = DataCopy.create(checkpoint, options.withDirectory(data.unfinishedCopy()));
-            Path copy = data.keepCopy(clock().wallMillis(), new ReplacedNote(keys, true));
+            Path copy = data.keepCopy(clock().wallMillis(), new ReplacedNote(keys, needsReview));
             LOG.warn("kept a copy of the data before deleting keys that no other node may have path={}", copy);
         }
         janitor.replacedData().refresh();

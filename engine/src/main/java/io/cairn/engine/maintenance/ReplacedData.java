@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  * <p>The age of a file in {@code cut-off/} counts from the start of the process at the earliest. Earlier releases kept
  * these files without an age limit, and they can be the only copy of acknowledged writes.
  *
- * <p>A copy in {@code replaced/TIME-GENERATION/} needs no review if a cluster replica has left a working shard, or if
- * the node's quorum vouches for the primary. The copy that a cluster primary keeps before it deletes the keys of lost
+ * <p>A copy in {@code replaced/TIME-GENERATION/} needs no review if a cluster replica has left a working shard, if a
+ * migration has given slots to Valkey, or if the node's quorum vouches for the primary. The copy that a cluster primary keeps before it deletes the keys of lost
  * slots is named {@code replaced/TIME-gen-000000/}. With {@code replica-protect-data no}, nothing needs a review.
  *
  * <p><i>Thread-safe.</i>

@@ -13,8 +13,6 @@ import java.util.BitSet;
  *   PING "cairn:lost-slots 5 100-200"       another shard now owns these slots: their keys are hidden, and an
  *                                           UNLINK follows for each
  *   PING "cairn:lost-slots "                no lost slots remain
- *   PING "cairn:foreign-keys"               begins a transaction that removes only keys of another shard's slots; it
- *                                           changes nothing, but hides the transaction from the change feed
  *   PING "cairn:dropped-slots 5 100-200"    written by earlier versions: all keys were dropped at once
  * </pre>
  *
@@ -27,15 +25,7 @@ public final class SlotControlRecord {
     /** The start of the message that drops the keys of slots without naming them. */
     public static final String DROPPED = "cairn:dropped-slots ";
 
-    /** The message that marks the removal of keys which another shard has. */
-    public static final String FOREIGN_KEYS = "cairn:foreign-keys";
-
     private SlotControlRecord() {}
-
-    /** Returns the first command of a transaction that removes keys which another shard has. */
-    public static byte[][] foreignKeys() {
-        return new byte[][] {PING, FOREIGN_KEYS.getBytes(StandardCharsets.US_ASCII)};
-    }
 
     /** Returns the record for the complete set of slots that are being emptied. */
     static byte[][] lost(BitSet slots) {

@@ -429,28 +429,24 @@ class ChangesIT {
     }
 
     @Test
-    void anAtomicSlotMigrationDeletesNothing() throws IOException {
+    void aSlotThatLeavesAndReturnsIsDeletedAndCreatedAgain() throws IOException {
         NodeGroup nodes = testbed.startClusterNodes(2, "--cluster-allow-replica-migration", "no");
         Cluster cluster = Cluster.join(nodes, nodes.get(0));
-        Node source = nodes.get(0);
-        Node target = nodes.get(1);
+        Node home = nodes.get(0);
+        Node away = nodes.get(1);
         cluster.awaitOk();
-        source.text("SET", "b", 1); // in slot 3300
-        String ofSource = Page.present(source);
-        String ofTarget = Page.present(target);
-        cluster.migrate(source, target, 3300, 3300);
-        source.awaitReply("0", "CLUSTER", "COUNTKEYSINSLOT", 3300);
-        Await.await(
-                "the deletion",
-                () -> CommandRun.of("log", source.directory()).out().contains("UNLINK"));
-        assertEquals(List.of(), Page.read(source, ofSource).texts());
-        assertEquals(List.of("0 [b] [SET, b, 1]"), Page.read(target, ofTarget).texts());
+        home.text("SET", "{b}card", 1); // in slot 3300
+        home.text("RPUSH", "{b}jobs", "one");
+        String ofHome = Page.present(home);
+        cluster.migrate(home, away, 3300, 3300);
+        String deletion = "0 [{b}card, {b}jobs] [UNLINK, {b}card, {b}jobs]";
+        Await.await("the deletion", () -> Page.read(home, ofHome).texts().equals(List.of(deletion)));
 
-        source.text("SET", "c", 1);
-        source.text("UNLINK", "c");
-        assertEquals(
-                List.of("0 [c] [SET, c, 1]", "0 [c] [UNLINK, c]"),
-                Page.read(source, ofSource).texts());
+        away.text("DEL", "{b}card");
+        cluster.migrate(away, home, 3300, 3300);
+        List<String> expected = List.of(deletion, "0 [{b}jobs] [RPUSH, {b}jobs, one]");
+        Await.await("the import", () -> Page.read(home, ofHome).texts().size() > 1);
+        assertEquals(expected, Page.read(home, ofHome).texts());
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.cairn.server.changes;
 
 import io.cairn.engine.inspect.LoggedCommand;
 import io.cairn.engine.keyspace.DbKey;
-import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.functions.FunctionEngine;
 import io.cairn.server.command.search.ReplayedIndexCommands;
@@ -46,7 +45,7 @@ final class ChangeCursor {
                     ReplayedIndexCommands.commands().stream())
             .toList());
 
-    private static final Set<String> UNNAMED_KEYS = Set.of("FLUSHDB", "FLUSHALL", "SWAPDB");
+    private static final Set<String> UNNAMED_KEYS = Set.of("FLUSHDB", "FLUSHALL", "SWAPDB", "TRIMSLOTS");
 
     /** The objects of an argument, and those of a command with its transaction, from the WAL to the reply. */
     private static final int ARGUMENT_BYTES = 64;
@@ -65,7 +64,6 @@ final class ChangeCursor {
     private boolean isInRecord;
     private boolean isRecordVerified;
     private boolean isInTransaction;
-    private boolean isOfForeignKeys;
     private boolean isCommitDue;
     private String name = "";
     private CommandTable.@Nullable Entry named;
@@ -99,7 +97,6 @@ final class ChangeCursor {
                 return Step.CHANGE;
             }
             if (!isInTransaction) {
-                isOfForeignKeys = false;
                 return Step.COMMIT;
             }
         }
@@ -134,14 +131,12 @@ final class ChangeCursor {
         switch (command.name()) {
             case "MULTI" -> isInTransaction = true;
             case "EXEC" -> isInTransaction = false;
-            case "PING" -> isOfForeignKeys |= command.firstArgument().equals(SlotControlRecord.FOREIGN_KEYS);
-            case "SELECT", "REPLCONF", "PUBLISH", "SPUBLISH", "SCRIPT" -> {}
-            case "TRIMSLOTS" -> {} // with which Redis removes the keys of migrated slots
+            case "PING", "SELECT", "REPLCONF", "PUBLISH", "SPUBLISH", "SCRIPT" -> {}
             case "CLUSTER" -> {
                 return command.firstArgument().equalsIgnoreCase("FLUSHSLOT");
             }
             default -> {
-                return !isOfForeignKeys;
+                return true;
             }
         }
         return false;

@@ -2,7 +2,6 @@ package io.cairn.server.cluster.client;
 
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
-import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.rows.ReadMode;
@@ -94,11 +93,7 @@ public final class KeyspaceSlots implements SlotData {
     public boolean drop(BitSet slots) {
         synchronized (batch) {
             if (slots.cardinality() == Topology.SLOTS) {
-                dropAll(() -> {
-                    batch.passOn(0, SlotControlRecord.foreignKeys());
-                    batch.passOn(0, FLUSHALL);
-                    batch.endUnit();
-                });
+                flush();
                 return false;
             }
             return dropSome(slots);
@@ -108,18 +103,14 @@ public final class KeyspaceSlots implements SlotData {
     @Override
     public void flush() {
         synchronized (batch) {
-            dropAll(() -> batch.logOutOfBand(FLUSHALL));
+            search(SlotData.allSlots());
+            runExclusively(() -> {
+                if (!isEmpty()) {
+                    batch.whole().flushAll();
+                    batch.logOutOfBand(FLUSHALL);
+                }
+            });
         }
-    }
-
-    private void dropAll(Runnable log) {
-        search(SlotData.allSlots());
-        runExclusively(() -> {
-            if (!isEmpty()) {
-                batch.whole().flushAll();
-                log.run();
-            }
-        });
     }
 
     /** Runs one step of the deletion. The keys are hidden from clients from the first call on. */

@@ -61,6 +61,7 @@ final class Export implements Runnable {
     private boolean isGranted; // guarded by this
     private boolean knowsProducers; // Whether the target supports idempotent stream producers.
     private boolean knowsNack; // Whether the target supports XNACK.
+    private boolean isCairn; // Whether the target runs Cairn.
     private volatile long keptFrom = Long.MAX_VALUE; // The WAL is retained from this offset.
     private long reportedMillis;
     private long lastCheckMillis;
@@ -177,6 +178,7 @@ final class Export implements Runnable {
         }
         knowsProducers = link.knows("XIDMPRECORD");
         knowsNack = link.knows("XNACK");
+        isCairn = link.knows("RENAME-ASKING");
         go(State.READING_ESTABLISH_RESPONSE);
         List<String> words = new ArrayList<>(List.of("CLUSTER", "SYNCSLOTS", "ESTABLISH"));
         words.addAll(List.of("SOURCE", move.source(), "NAME", move.name(), "SLOTSRANGE"));
@@ -242,15 +244,18 @@ final class Export implements Runnable {
             move.unsentBytes(() -> wal.end() - keptFrom);
             go(State.SNAPSHOTTING);
             link.send(FIRST_DATABASE);
-            frozen.drain(
-                    move.slots(),
-                    new KeyCommandWriter(
-                            command -> {
-                                link.send(command);
-                                poll(link);
-                            },
-                            knowsProducers,
-                            knowsNack));
+            KeyCommandWriter writer = new KeyCommandWriter(
+                    command -> {
+                        link.send(command);
+                        poll(link);
+                    },
+                    knowsProducers,
+                    knowsNack);
+            if (isCairn) {
+                writer.withConsumerTimes(
+                        (key, group, consumer) -> link.send(ConsumerTimes.encode(key, group, consumer)));
+            }
+            frozen.drain(move.slots(), writer);
             link.say("SNAPSHOT-EOF");
             return SlotChanges.from(wal, frozen.state().offset(), move.slots(), node.logged(), knowsProducers);
         } finally {

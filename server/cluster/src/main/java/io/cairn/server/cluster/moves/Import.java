@@ -174,7 +174,12 @@ final class Import {
             return;
         }
         if (args.length >= 3 && Call.is(args[0], "cluster") && Call.is(args[1], "syncslots")) {
-            handleSyncSlots(args[2]);
+            ConsumerTimes times = move.state() == State.RECEIVING_SNAPSHOT ? ConsumerTimes.parse(args) : null;
+            if (times == null) {
+                handleSyncSlots(args[2]);
+            } else {
+                writes.run(move, session, db, times.command(), batch -> times.apply(batch, db));
+            }
         } else if (args.length == 2 && Call.is(args[0], "select")) {
             db = (int) Numbers.parseLong(args[1]);
         } else if (move.state() == State.WAITING_FOR_ACK || move.state() == State.FAILOVER_REQUESTED) {
@@ -184,7 +189,7 @@ final class Import {
                 writes.commit();
                 prefetcher.await(position);
             }
-            writes.run(move, session, db, args);
+            writes.run(move, session, db, args, batch -> {});
         }
     }
 

@@ -25,7 +25,7 @@ final class ImportEnd {
     ImportEnd(EngineContext context) {
         this.context = context;
         this.batch = new CommittableBatch(context, true);
-        this.deletion = KeyDeletion.ofFailedImport(context);
+        this.deletion = new KeyDeletion(context);
     }
 
     /** Deletes some keys of these slots. Returns whether none remain. */

@@ -2,6 +2,7 @@ package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.keyspace.DbKey;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
+import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
@@ -19,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -63,10 +65,11 @@ final class ImportedWrites {
     /**
      * Executes a write, which takes effect at {@link #commit}.
      *
+     * @param then makes further changes to the write's key, which are not logged
      * @throws CommandException if the command is not a write, accesses other slots, or is denied to the connection's
      *     user
      */
-    void run(SlotMove move, Session session, int db, byte[][] args) {
+    void run(SlotMove move, Session session, int db, byte[][] args, Consumer<CommandBatch> then) {
         CommandTable.Entry entry = table.get().find(args);
         if (entry == null || !entry.command().accepts(args.length) || !isWrite(entry)) {
             throw new CommandException("ERR '" + name(args) + "' is not a single-slot write command");
@@ -88,13 +91,14 @@ final class ImportedWrites {
             batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), 0, bytes -> {});
             batch.allowSpill();
             executor.execute(batch, db, args);
+            then.accept(batch);
         } catch (WouldBlockException e) {
             if (commands == 0) {
                 throw e;
             }
             batch.rollback(mark);
             commit();
-            run(move, session, db, args); // it spills, which needs a batch of its own
+            run(move, session, db, args, then); // it spills, which needs a batch of its own
             return;
         }
         batch.needs().heldBytes(0);

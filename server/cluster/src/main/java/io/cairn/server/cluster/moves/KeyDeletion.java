@@ -3,7 +3,6 @@ package io.cairn.server.cluster.moves;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.KeyWalk;
-import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.SlotImports;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
@@ -19,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Incrementally deletes the keys of slots that this node does not own. The deletions are propagated as UNLINK, which
- * replicas of any implementation understand; a replica that kept a key would append to it if the slot returned.
+ * replicas of any implementation understand; a replica or a consumer of the change feed that kept a key would append to it if the slot returned.
  *
- * <p>The deletion continues after a restart or a failover. Unless a migration has handed the slots over, the primary
+ * <p>The deletion continues after a restart or a failover. Unless a migration has handed the slots over to Cairn, the primary
  * first keeps a checkpoint in {@code replaced/}.
  *
  * <p><i>Confined to one thread at a time.</i>
@@ -34,7 +33,6 @@ public final class KeyDeletion {
 
     private final EngineContext context;
     private final CommittableBatch batch;
-    private final boolean isHidden;
     /** The slots that the deletion in progress has found empty. Another search would scan their tombstones again. */
     private final BitSet emptied = new BitSet();
 
@@ -47,19 +45,9 @@ public final class KeyDeletion {
     /** The last key visited. Seeking from the start of the slot each time would scan ever more tombstones. */
     private byte[] reached = new byte[0];
 
-    /** Creates a deletion of keys that have moved to another shard. The change feed does not show it. */
+    /** Creates a deletion of keys that have moved to another shard, or whose import has failed. */
     public KeyDeletion(EngineContext context) {
-        this(context, true);
-    }
-
-    /** Creates a deletion of the keys of a failed import. The change feed shows it, because it has shown their creation. */
-    static KeyDeletion ofFailedImport(EngineContext context) {
-        return new KeyDeletion(context, false);
-    }
-
-    private KeyDeletion(EngineContext context, boolean isHidden) {
         this.context = context;
-        this.isHidden = isHidden;
         this.batch = new CommittableBatch(context, true);
         batch.mode().streaming(true); // This node must not expire these keys.
     }
@@ -127,9 +115,6 @@ public final class KeyDeletion {
             keys.forEach(key -> batch.set(0, key, null));
             List<byte[]> command = new ArrayList<>(List.of(UNLINK));
             command.addAll(keys);
-            if (isHidden) {
-                batch.passOn(0, SlotControlRecord.foreignKeys());
-            }
             batch.passOn(0, command.toArray(byte[][]::new));
             batch.endUnit();
             batch.commit();

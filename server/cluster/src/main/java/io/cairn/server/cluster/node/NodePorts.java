@@ -139,16 +139,22 @@ public interface NodePorts {
     /** Asks the primary to remove this replica from its quorum, or withdraws that request. */
     void leaveQuorum(boolean leaves);
 
-    /**
-     * Deletes the keys of these slots.
-     *
-     * @param keepsCopy whether to keep a copy of the data first, because the new owner may lack these keys
-     */
-    void drop(BitSet slots, boolean keepsCopy, Runnable dropped);
+    /** What a node keeps of its data before it deletes the keys of lost slots. */
+    enum Copy {
+        /** Nothing, because the new owner has stored the keys. */
+        NONE,
+        /** A copy that expires. The new owner has received the keys, but may not have stored or replicated them yet. */
+        SPARE,
+        /** A copy for the operator's review, because the new owner may never have had the keys. */
+        TO_REVIEW
+    }
+
+    /** Deletes the keys of these slots. */
+    void drop(BitSet slots, Copy copy, Runnable dropped);
 
     /** Deletes all keys, as {@link SlotData#flush} does. */
     default void flush(Runnable flushed) {
-        drop(SlotData.allSlots(), false, flushed);
+        drop(SlotData.allSlots(), Copy.NONE, flushed);
     }
 
     /** Pauses writes until {@link #resume}; {@code paused} runs once the offset no longer advances. */

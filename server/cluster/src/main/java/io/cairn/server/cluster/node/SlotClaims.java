@@ -2,6 +2,7 @@ package io.cairn.server.cluster.node;
 
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.server.cluster.node.NodePorts.Copy;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +25,9 @@ final class SlotClaims {
 
     /** The slots that this node has last lost at the end of a migration. A restart forgets them, which costs only a copy. */
     private final BitSet handedOver = new BitSet(Topology.SLOTS);
+
+    /** The slots that this node has last lost to Redis or Valkey, which take them before the keys are durable. */
+    private final BitSet unconfirmed = new BitSet(Topology.SLOTS);
 
     SlotClaims(KnownNodes nodes, NodePorts ports, Messenger messenger, Role role) {
         this.nodes = nodes;
@@ -54,6 +58,7 @@ final class SlotClaims {
                 if (owner == myPrimary && owner != null) {
                     taken.set(slot);
                     handedOver.set(slot, nodes.given.containsKey(slot));
+                    unconfirmed.set(slot, by.isForeign());
                 }
                 nodes.own(slot, by);
             }
@@ -128,16 +133,22 @@ final class SlotClaims {
             }
         }
         if (!now.isEmpty()) {
-            BitSet seized = (BitSet) now.clone();
-            seized.andNot(handedOver);
-            seized.andNot(ports.slots().lost());
-            drop(now, !seized.isEmpty(), () -> {
+            drop(now, copyFor(now), () -> {
                 if (nodes.lost.intersects(now)) {
                     nodes.lost.andNot(now);
                     nodes.bind(); // Otherwise, after a crash, the deletion would be repeated on newly imported keys.
                 }
             });
         }
+    }
+
+    private Copy copyFor(BitSet lost) {
+        BitSet untouched = (BitSet) lost.clone();
+        untouched.andNot(ports.slots().lost());
+        if (!untouched.stream().allMatch(handedOver::get)) {
+            return Copy.TO_REVIEW;
+        }
+        return untouched.intersects(unconfirmed) ? Copy.SPARE : Copy.NONE;
     }
 
     /**
@@ -160,10 +171,10 @@ final class SlotClaims {
     }
 
     /** Deletes the keys of these slots. The slots cannot be assigned to this node until that completes. */
-    private void drop(BitSet slots, boolean keepsCopy, Runnable dropped) {
+    private void drop(BitSet slots, Copy copy, Runnable dropped) {
         LOG.info("deleting the keys of slots that this node no longer owns slots={}", slots.cardinality());
         dropping.or(slots);
-        ports.drop(slots, keepsCopy, () -> {
+        ports.drop(slots, copy, () -> {
             dropping.andNot(slots);
             dropped.run();
         });

@@ -573,9 +573,9 @@ public final class ClusterService implements NodePorts, AutoCloseable {
 
     /** Deletes in short steps, between which role changes can run and other threads get CPU time. */
     @Override
-    public void drop(BitSet gone, boolean keepsCopy, Runnable dropped) {
-        if (keepsCopy) {
-            keepCopy(0, gone, () -> delete(0, () -> slots.drop(gone), dropped));
+    public void drop(BitSet gone, Copy copy, Runnable dropped) {
+        if (copy != Copy.NONE) {
+            keepCopy(0, gone, copy, () -> delete(0, () -> slots.drop(gone), dropped));
         } else {
             delete(0, () -> slots.drop(gone), dropped);
         }
@@ -591,16 +591,16 @@ public final class ClusterService implements NodePorts, AutoCloseable {
     }
 
     /** A node that has become a replica meanwhile deletes nothing, and needs no copy. */
-    private void keepCopy(long inMillis, BitSet gone, Runnable kept) {
+    private void keepCopy(long inMillis, BitSet gone, Copy copy, Runnable kept) {
         role.run(inMillis, () -> {
             try {
                 if (engine.context().primary() && slots.search(gone)) {
-                    engine.keepCopy();
+                    engine.keepCopy(copy == Copy.TO_REVIEW);
                 }
                 kept.run();
             } catch (IOException | RuntimeException e) {
                 LOG.error("cannot keep a copy of the keys of lost slots, retrying reason=\"{}\"", e.toString());
-                keepCopy(COPY_RETRY_MILLIS, gone, kept);
+                keepCopy(COPY_RETRY_MILLIS, gone, copy, kept);
             }
         });
     }

@@ -680,7 +680,7 @@ final class SimulatedNode implements NodePorts {
     }
 
     @Override
-    public void drop(BitSet slots, boolean keepsCopy, Runnable dropped) {
+    public void drop(BitSet slots, Copy copy, Runnable dropped) {
         onRoleThread(world.random.nextInt(50), () -> {
             log.removeIf(write -> !isSynchronous() && slots.get(write.slot));
             recordedLosses.andNot(slots);

@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes keys as the commands that recreate them, like an AOF rewrite. A large value is split across commands, so
@@ -26,7 +27,11 @@ public final class KeyCommandWriter implements EntrySink {
     private static final int ELEMENTS = 64;
     private static final int BYTES = 64 << 10;
     private static final int STRING_BYTES = 1 << 20; // The chunk size for long strings.
-    private static final StreamId FIRST = new StreamId(0, 1);
+
+    /** Receives what no standard command can set, after the commands that create a consumer and its pending entries. */
+    public interface ConsumerTimes {
+        void consumer(byte[] key, byte[] group, StreamPart.Consumer consumer) throws IOException;
+    }
 
     private final ValueCommands.Output output;
     private final boolean knowsProducers;
@@ -41,6 +46,9 @@ public final class KeyCommandWriter implements EntrySink {
     private final PendingEntries pending = new PendingEntries(); // The pending entries of the current group.
     private byte[] group = {};
     private byte[] consumer = {};
+    private byte[] key = {};
+    private ConsumerTimes times = (key, group, consumer) -> {};
+    private StreamPart.@Nullable Consumer unfinished; // The consumer whose claims are being sent.
     private byte[] producer = {};
     private Placeholders placeholders = new Placeholders();
     private StreamPart.State stream = new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, 0);
@@ -55,6 +63,12 @@ public final class KeyCommandWriter implements EntrySink {
         this.output = output;
         this.knowsProducers = knowsProducers;
         this.knowsNack = knowsNack;
+    }
+
+    /** Sets the receiver of the idle times of consumers, which are otherwise lost. Returns this writer. */
+    public KeyCommandWriter withConsumerTimes(ConsumerTimes receiver) {
+        times = receiver;
+        return this;
     }
 
     @Override
@@ -81,6 +95,7 @@ public final class KeyCommandWriter implements EntrySink {
     @Override
     public void begin(int db, byte[] name, long dueMillis, ValueType valueType, long count) {
         commands = new ValueCommands(name);
+        key = name;
         expireAtMillis = dueMillis;
         type = valueType;
         placeholders.begin();
@@ -134,6 +149,7 @@ public final class KeyCommandWriter implements EntrySink {
     public void end() throws IOException {
         sendElements();
         if (type == ValueType.STREAM) {
+            finishConsumer();
             placeholders.delete(stream, commands, output);
             placeholders = new Placeholders();
         }
@@ -156,6 +172,9 @@ public final class KeyCommandWriter implements EntrySink {
 
     @Override
     public void part(StreamPart part) throws IOException {
+        if (!(part instanceof StreamPart.Claimed)) {
+            finishConsumer();
+        }
         if (part instanceof StreamPart.Entry entry) {
             placeholders.addBefore(entry.id(), commands, output);
             output.command(commands.entry(entry.id(), List.of(entry.words())));
@@ -169,6 +188,7 @@ public final class KeyCommandWriter implements EntrySink {
             pending.add(next);
         } else if (part instanceof StreamPart.Consumer next) {
             consumer = next.name();
+            unfinished = next;
             output.command(commands.consumer(group, consumer));
         } else if (part instanceof StreamPart.Claimed next) {
             StreamPart.Pending entry = pending.find(next.id());
@@ -186,25 +206,32 @@ public final class KeyCommandWriter implements EntrySink {
         }
     }
 
+    private void finishConsumer() throws IOException {
+        if (unfinished != null) {
+            times.consumer(key, group, unfinished);
+            unfinished = null;
+        }
+    }
+
     private void ofProducers(StreamPart part) throws IOException {
         if (part instanceof StreamPart.Producers all) {
             output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.max()));
         } else if (part instanceof StreamPart.Producer next) {
             producer = next.name();
-        } else if (part instanceof StreamPart.Message next && !next.id().isAfter(stream.lastId())) {
+        } else if (part instanceof StreamPart.Message next && !next.id().isAfter(placeholders.top(stream))) {
             output.command(commands.message(producer, next.name(), next.id()));
         }
     }
 
     private void state(StreamPart.State state) throws IOException {
         stream = state;
-        long length = state.length() + placeholders.addUpTo(state.lastId(), commands, output);
+        long length = state.length() + placeholders.addUpTo(StreamId.LAST, commands, output);
         if (length == 0) {
-            StreamId any = state.lastId().isZero() ? FIRST : state.lastId();
+            StreamId any = state.lastId().isZero() ? Placeholders.FIRST : state.lastId();
             output.command(commands.of("XADD", "MAXLEN", 0, any, "", ""));
         }
         long added = Long.compareUnsigned(state.entriesAdded(), length) < 0 ? length : state.entriesAdded();
         output.command(commands.state(new StreamPart.State(
-                length, state.lastId(), state.firstId(), state.maxDeletedId(), added, state.groups())));
+                length, placeholders.top(state), state.firstId(), state.maxDeletedId(), added, state.groups())));
     }
 }

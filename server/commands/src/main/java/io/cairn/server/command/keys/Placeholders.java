@@ -13,11 +13,13 @@ import java.util.List;
  * Stands in for the deleted entries of one stream that are still pending, or to which a producer's message ID refers. No
  * command creates such a reference to a missing entry, so a placeholder is added in its place, and deleted at the end.
  *
- * <p>IDs beyond the stream's last ID get none, because XSETID could not return to that ID afterwards.
+ * <p>XSETID may have lowered the stream's last ID below such an ID. The copy then gets its last ID only at the end too.
  *
  * <p><i>Confined to the calling thread.</i>
  */
 final class Placeholders {
+    static final StreamId FIRST = new StreamId(0, 1);
+
     private static final int ID_BYTES = 40;
     private static final int IDS_PER_COMMAND = 64;
 
@@ -73,6 +75,11 @@ final class Placeholders {
         return added.size();
     }
 
+    /** Returns the ID of the last entry or placeholder, or the stream's last ID if that is higher. */
+    StreamId top(StreamPart.State state) {
+        return passed.isAfter(state.lastId()) ? passed : state.lastId();
+    }
+
     /** Deletes the placeholders, and restores the stream's state. */
     void delete(StreamPart.State state, ValueCommands commands, ValueCommands.Output output) throws IOException {
         if (added.isEmpty()) {
@@ -86,6 +93,11 @@ final class Placeholders {
                 .toList();
         for (int from = 0; from < inside.size(); from += IDS_PER_COMMAND) {
             output.command(commands.of("XDEL", inside.subList(from, Math.min(inside.size(), from + IDS_PER_COMMAND))));
+        }
+        if (!inside.isEmpty() && inside.getLast().isAfter(state.lastId())) {
+            // XSETID refuses a last ID below the highest deleted one, so that is lowered first, as far as possible.
+            StreamId deleted = state.maxDeletedId().isZero() ? FIRST : state.maxDeletedId();
+            output.command(commands.of("XSETID", top(state), "MAXDELETEDID", deleted));
         }
         output.command(commands.state(state));
     }
