@@ -10,6 +10,7 @@ import io.cairn.server.backup.restore.ExportFrames;
 import io.cairn.server.backup.restore.ExportRequest;
 import io.cairn.server.backup.restore.Exported;
 import io.cairn.server.backup.restore.KeyExport;
+import io.cairn.server.changes.History;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
@@ -139,7 +140,9 @@ final class LiveExport implements Suspension {
                     session.account().name(),
                     result.keys(),
                     result.offset());
-            return result;
+            return engine.wal().isEnabled()
+                    ? result.at(History.after(checkpoint.state()).toString())
+                    : result;
         }
     }
 

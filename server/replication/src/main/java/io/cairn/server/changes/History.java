@@ -1,5 +1,6 @@
 package io.cairn.server.changes;
 
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.wal.WalIdentity;
 
 /**
@@ -30,6 +31,11 @@ public final class History {
             hash = (hash ^ Character.toLowerCase(id.charAt(i))) * 0x100000001B3L;
         }
         return hash;
+    }
+
+    /** Returns the position at which the feed continues after the keys of a checkpoint. */
+    public static Position after(AppliedState state) {
+        return new History(state.identity()).at(state.offset(), state.streamDb());
     }
 
     /** Returns the position at an offset between two transactions. A negative database stands for none. */

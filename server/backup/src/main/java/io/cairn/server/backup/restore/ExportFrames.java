@@ -8,6 +8,7 @@ import io.cairn.server.command.Reply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  *   replies := frame* (end | error)
  *   frame   := "databases" db* | "select" db | "command" argument+ | "confirm" | "rdb" bytes | "note" text
  *            | "missing" name | "alive"
- *   end     := "end" keys expired missing examined offset
+ *   end     := "end" keys expired missing examined offset [position]
  * </pre>
  *
  * <p><i>Confined to the exporting thread.</i>
@@ -46,9 +47,11 @@ public final class ExportFrames implements ExportOutput {
     public static Reply end(Exported result) {
         LongStream numbers =
                 LongStream.of(result.keys(), result.expired(), result.missing(), result.examined(), result.offset());
-        return Reply.array(Stream.concat(Stream.of("end"), numbers.mapToObj(Long::toString))
-                .<Reply>map(Reply::bulk)
-                .toList());
+        return Reply.array(
+                Stream.of(Stream.of("end"), numbers.mapToObj(Long::toString), Stream.ofNullable(result.position()))
+                        .flatMap(words -> words)
+                        .<Reply>map(Reply::bulk)
+                        .toList());
     }
 
     /** Passes a reply to an output. Returns the result if it was the last one, and otherwise null. */
@@ -69,8 +72,10 @@ public final class ExportFrames implements ExportOutput {
             case "missing" -> output.missing(counted(args, 1)[0]);
             case "alive" -> output.keepAlive();
             case "end" -> {
-                long[] counts = numbers(counted(args, END_NUMBERS));
-                return new Exported(counts[0], counts[1], counts[2], counts[3], counts[4]);
+                String position = args.length == END_NUMBERS + 1 ? text(args[END_NUMBERS]) : null;
+                long[] counts =
+                        numbers(position == null ? counted(args, END_NUMBERS) : Arrays.copyOf(args, END_NUMBERS));
+                return new Exported(counts[0], counts[1], counts[2], counts[3], counts[4], position);
             }
             default -> throw unexpected();
         }

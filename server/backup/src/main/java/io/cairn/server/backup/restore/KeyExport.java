@@ -98,7 +98,7 @@ public final class KeyExport {
             output.missing(names.get(index));
         }
         long missing = (long) names.size() - foundNames.cardinality();
-        return new Exported(keys, expired, missing, examined, checkpoint.state().offset());
+        return new Exported(keys, expired, missing, examined, checkpoint.state().offset(), null);
     }
 
     private void noteOmissions() throws IOException {

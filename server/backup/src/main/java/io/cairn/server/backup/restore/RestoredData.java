@@ -3,6 +3,7 @@ package io.cairn.server.backup.restore;
 import io.cairn.engine.Engine;
 import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.recovery.MissingImage;
 import io.cairn.engine.recovery.SnapshotSource;
 import io.cairn.server.config.Configuration;
@@ -12,6 +13,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.function.Function;
 
 /**
  * Exports keys from a data directory that no server is using.
@@ -48,10 +50,17 @@ public final class RestoredData implements Closeable {
         return new RestoredData(configuration, engine);
     }
 
-    /** Exports keys. */
-    public Exported export(ExportRequest request, ExportOutput output) throws IOException {
+    /**
+     * Exports keys.
+     *
+     * @param positionAfter returns the position of the change feed for a state
+     */
+    public Exported export(ExportRequest request, ExportOutput output, Function<AppliedState, String> positionAfter)
+            throws IOException {
         try (Checkpoint checkpoint = engine.checkpoint()) {
-            return new KeyExport(engine, configuration, checkpoint, request, null, output).run();
+            return new KeyExport(engine, configuration, checkpoint, request, null, output)
+                    .run()
+                    .at(positionAfter.apply(checkpoint.state()));
         }
     }
 

@@ -321,7 +321,8 @@ class LiveExportIT {
                 client.succeed("DEL", "big:9");
                 List<Object> frames = rest(reader);
                 assertEquals(
-                        List.of("end", "33", "0", "0", "33", Long.toString(offset)), frames.get(frames.size() - 1));
+                        List.of("end", "33", "0", "0", "33", Long.toString(offset)),
+                        ((List<?>) frames.getLast()).subList(0, 6));
                 assertTrue(frames.stream()
                         .anyMatch(frame -> frame.toString().matches("(?s)\\[command, RESTORE, z, .*before.*")));
             }

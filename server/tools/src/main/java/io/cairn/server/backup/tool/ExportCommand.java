@@ -11,6 +11,7 @@ import io.cairn.server.backup.restore.Exported;
 import io.cairn.server.backup.restore.KeySelection;
 import io.cairn.server.backup.restore.RestoredData;
 import io.cairn.server.backup.storage.Locations;
+import io.cairn.server.changes.History;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Worker;
 import io.cairn.server.tool.Console;
@@ -55,7 +56,7 @@ import picocli.CommandLine.TypeConversionException;
             "Exports keys from a running node, or from a data directory that is not in use, to a command file, an RDB"
                     + " file or a running server.",
             "All keys are read as of one replication offset. Only the listed keys are read, and those that begin like"
-                    + " a pattern up to its first wildcard."
+                    + " a pattern up to its first wildcard. The export prints the position from which cairn changes continues."
         },
         footer = {
             "",
@@ -167,7 +168,11 @@ final class ExportCommand implements Callable<Integer> {
         Configuration configuration = data.of(Path.of(Objects.requireNonNull(source)));
         return Threads.call("export", Worker.STACK_BYTES, () -> {
             try (RestoredData from = open(configuration)) {
-                return export(output -> from.export(request, output), file, true);
+                return export(
+                        output -> from.export(
+                                request, output, state -> History.after(state).toString()),
+                        file,
+                        true);
             }
         });
     }
@@ -278,6 +283,9 @@ final class ExportCommand implements Callable<Integer> {
                     file != null ? "in " + file : target.isPresent() ? "sent to database " + target.getAsInt() : "sent";
             console.line(
                     "%,d keys %s%s", result.keys(), where, isOfDirectory ? "" : ", as of offset " + result.offset());
+            if (result.position() != null) {
+                console.line("the change feed continues at the position %s", result.position());
+            }
         }
         if (result.missing() > 0) {
             console.say(result.missing() + " of the keys in " + list + " do not exist");
