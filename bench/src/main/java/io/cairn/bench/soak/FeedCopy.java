@@ -125,6 +125,8 @@ final class FeedCopy implements AutoCloseable {
         }
         if (line.has("position")) {
             position = line.get("position").getAsString();
+        }
+        if (line.get("type").getAsString().equals("transaction")) {
             transactions.incrementAndGet();
         }
     }

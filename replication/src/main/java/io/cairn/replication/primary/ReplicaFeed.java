@@ -480,7 +480,7 @@ public final class ReplicaFeed {
     public void onKeepalive(long nowMillis) {
         lastReceivedMillis = nowMillis;
         SnapshotSender sending = sender;
-        if (sending != null && token != null) {
+        if (sending != null && (token != null || hello.rdbOnly())) {
             sending.output().replicaIsBusy();
         }
         FeedQuorum attached = quorum;

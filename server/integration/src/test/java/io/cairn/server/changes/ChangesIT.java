@@ -106,6 +106,31 @@ class ChangesIT {
         assertEquals(0, none.lag());
     }
 
+    @Test
+    void theFeedOfOneDatabaseEndsAtItsSwap() throws IOException {
+        Node node = start();
+        String start = Page.present(node);
+        node.text("SET", "before", 1);
+        node.text("SWAPDB", 0, 0);
+        RespClient waiting = testbed.closeLater(node.connect());
+        block(node, waiting, 1, Page.present(node), "DB", 1);
+        node.text("EVAL", "redis.call('SET', 'within', 1) redis.call('SWAPDB', 1, 0) return redis.call('DEL', 'x')", 0);
+        assertTrue(Endpoint.format(waiting.receive()).contains("SWAPPED "));
+        node.text("SET", "after", 1);
+
+        Page page = Page.read(node, start, "DB", 0);
+        assertEquals(List.of("0 [before] [SET, before, 1]", "0 [] [SWAPDB, 0, 0]"), page.texts());
+        String named = Page.refused(node, page.next(), "SWAPPED", "DB", 0);
+        assertEquals(
+                List.of("0 [after] [SET, after, 1]"),
+                Page.read(node, named, "DB", 0).texts());
+        assertEquals(
+                4,
+                Page.read(node, start, "MATCH", "before", "MATCH", "after")
+                        .texts()
+                        .size());
+    }
+
     private static void assertSynced(Node node, String position) throws IOException {
         long durable = Long.parseLong(Await.field(node.text("INFO", "everything"), "wal_durable"));
         long offset = Objects.requireNonNull(Position.parse(position)).offset();

@@ -20,14 +20,20 @@ import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.JavaCommand;
+import java.io.ByteArrayOutputStream;
+import java.io.FilterOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -73,6 +79,134 @@ class ChangesToolIT {
         CommandRun.of(command).exited(1).assertOneLine("holds no position");
         CommandRun.of("changes", "-p", node.port(), "--from", "12").exited(2);
         CommandRun.of("changes", "-p", node.port(), "--db", 16).exited(1).assertOneLine("out of range");
+    }
+
+    private static CommandRun changes(Node node, Object... options) {
+        return CommandRun.of(Stream.concat(Stream.of("changes", "-p", node.port(), "--no-follow"), Stream.of(options))
+                .toArray());
+    }
+
+    /** The arguments of each command, or the type of a line that has none. */
+    private static List<String> summary(CommandRun run) {
+        return FeedLine.all(run.out()).stream()
+                .map(line -> line.commands().isEmpty()
+                        ? line.type()
+                        : String.join(" ", line.commands().getFirst().args()))
+                .toList();
+    }
+
+    @Test
+    void printsANewSnapshotAfterItsDatabaseIsSwappedOrElseFails() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        node.text("SET", "price", "old");
+        Object[] copying = {
+            "--snapshot", "--db", 0, "--position-file", testbed.directory().resolve("position")
+        };
+        changes(node, copying).exited(0);
+        String before = Page.present(node);
+        node.text("EVAL", "redis.call('SELECT', 1) return redis.call('SET', 'price', 'new')", 0);
+        node.text("SWAPDB", 1, 0);
+        assertEquals(
+                List.of("snapshot-begin", "SET price new", "snapshot-end"),
+                summary(changes(node, copying).exited(0)));
+        changes(node, "--db", 0, "--from", before, "--partial").exited(3).assertOneLine("SWAPPED", "--snapshot");
+    }
+
+    @Test
+    void stopsBeforeAChangeThatDependsOnAnExcludedKey() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        Path file = testbed.directory().resolve("position");
+        changes(node, "--position-file", file).exited(0);
+        node.text("MSET", "order:1", 1, "draft", 2);
+        node.text("RENAME", "draft", "order:2");
+        CommandRun stopped =
+                changes(node, "--position-file", file, "--match", "order:*").exited(3);
+        assertTrue(stopped.messages().contains("RENAME of the keys [draft, order:2]"), stopped::toString);
+        assertEquals(List.of("MSET order:1 1 draft 2"), summary(stopped));
+        assertEquals(
+                List.of("RENAME draft order:2"),
+                summary(changes(node, "--position-file", file, "--match", "order:*", "--partial")
+                        .exited(0)));
+    }
+
+    @Test
+    void printsThePositionOfAQuietFilter() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        Path output = testbed.directory().resolve("output");
+        List<String> arguments = List.of("changes", "-p", "" + node.port(), "--match", "order:*");
+        start(JavaCommand.of(List.of(), Cairn.class.getName(), arguments), output);
+        for (int i = 0; i < 2; i++) {
+            node.text("SET", "other", i);
+            awaitOutput(output, "{\"type\":\"position\",\"position\":\"" + Page.present(node) + "\"}\n");
+        }
+        node.text("SET", "order:1", 1);
+        node.text("SET", "other", 2);
+        CommandRun toTheEnd = changes(node, "--from", "-", "--match", "order:*").exited(0);
+        assertEquals(List.of("SET order:1 1", "position"), summary(toTheEnd));
+        assertEquals(Page.present(node), FeedLine.all(toTheEnd.out()).getLast().position());
+    }
+
+    @Test
+    void continuesAnExportWithTheSamePatterns() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS).start();
+        node.text("MSET", "\u00ac\u00ed1", 1, "a:1", 1, "b:1", 1);
+        Object[] patterns = {"--match", "\\xac\\xed*", "--match", "a:*"};
+        assertEquals(
+                Set.of("snapshot-begin", "SET a:1 1", "SET \u00ac\u00ed1 1", "snapshot-end"),
+                Set.copyOf(summary(changes(node, with(patterns, "--snapshot")).exited(0))));
+        changes(node, "--match", "").exited(2).assertOneLine("--match is empty");
+
+        String ofNode = exportedPosition(node.address());
+        node.stop();
+        String ofDirectory = exportedPosition(node.directory());
+        node.start().text("SET", "b:2", 2);
+        node.text("SET", "a:2", 2);
+        node.text("SET", "\u00ac\u00ed2", 2);
+        for (String position : List.of(ofNode, ofDirectory)) {
+            assertEquals(
+                    List.of("SET a:2 2", "SET \u00ac\u00ed2 2"),
+                    summary(changes(node, with(patterns, "--from", position)).exited(0)));
+        }
+    }
+
+    private static Object[] with(Object[] first, Object... more) {
+        return Stream.concat(Stream.of(first), Stream.of(more)).toArray();
+    }
+
+    private String exportedPosition(Object source) throws IOException {
+        Path file = Files.createTempDirectory(testbed.directory(), "export").resolve("keys");
+        String out = CommandRun.of("backup", "export", source, "--keys", "a:*", "--commands", file)
+                .exited(0)
+                .out();
+        return out.substring(out.lastIndexOf(' ')).strip();
+    }
+
+    /** The snapshot exceeds the socket buffers, and the reader takes 200 KB per second for its first five seconds. */
+    @Test
+    void completesASnapshotForAReaderThatIsSlowerThanTheTimeout() throws IOException {
+        Node node = testbed.add(Program.IN_PROCESS, "--repl-timeout", "2", "--rdbcompression", "no")
+                .start();
+        node.text("EVAL", "for i = 1, 200 do redis.call('SET', i, string.rep('v', 100000)) end return 1", 0);
+        OutputStream slow = new OutputStream() {
+            private int steps;
+
+            @Override
+            public void write(int next) {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public void write(byte[] bytes, int from, int length) {
+                for (int done = 0; done < length && steps++ < 250; done += 4096) {
+                    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+                }
+            }
+        };
+        ByteArrayOutputStream messages = new ByteArrayOutputStream();
+        assertEquals(
+                0,
+                Cairn.run(Console.of(slow, messages), "changes", "-p", "" + node.port(), "--snapshot", "--no-follow"));
+        assertEquals("", messages.toString(StandardCharsets.UTF_8));
     }
 
     @Test
@@ -220,7 +354,7 @@ class ChangesToolIT {
     }
 
     @Test
-    void readsAnEncryptedArchive() throws IOException {
+    void readsAnEncryptedArchiveAlsoAfterARotationOfItsKey() throws IOException {
         Path archive = testbed.directory().resolve("archive");
         Path key = testbed.directory().resolve("key");
         CommandRun.of("backup", "key", key).exited(0);
@@ -244,6 +378,45 @@ class ChangesToolIT {
                 .messages()
                 .contains("from the archive"));
         mirror.verify(node);
+
+        // The tool waits in its output, while the key is rotated and the WAL is archived with the new one.
+        node.text("RPUSH", "list", "before the rotation");
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        OutputStream rotating = new FilterOutputStream(output) {
+            @Override
+            public void write(int next) throws IOException {
+                if (output.size() == 0) {
+                    node.stop();
+                    CommandRun.of("backup", "key", key, "--rotate").exited(0);
+                    node.start().text("RPUSH", "list", "after the rotation");
+                    ChangesIT.trim(node);
+                }
+                super.write(next);
+            }
+        };
+        String position = Files.readString(mirror.positionFile).strip();
+        node.text("SET", "filler", "v".repeat(5 << 20)); // ends the first batch before the end of the feed
+        node.text("SET", "next", 1);
+        Stream<Object> arguments = Stream.of(
+                "changes",
+                "-p",
+                node.port(),
+                "--no-follow",
+                "--from",
+                position,
+                "--archive",
+                archive,
+                "--archive-key-file",
+                key);
+        ByteArrayOutputStream messages = new ByteArrayOutputStream();
+        assertEquals(
+                0,
+                Cairn.run(
+                        Console.of(rotating, messages),
+                        arguments.map(String::valueOf).toArray(String[]::new)),
+                messages::toString);
+        assertTrue(messages.toString(StandardCharsets.UTF_8).contains("from the archive"), messages::toString);
+        assertTrue(output.toString(StandardCharsets.UTF_8).contains("after the rotation"));
     }
 
     private static void awaitBaseBackup(Node node) throws IOException {

@@ -53,8 +53,8 @@ record Page(String next, long lag, List<Transaction> transactions) {
     }
 
     /** Returns the position that an error names, after checking the error's code. */
-    static String refused(Endpoint node, String position, String code) throws IOException {
-        Object reply = node.call(request(position));
+    static String refused(Endpoint node, String position, String code, Object... options) throws IOException {
+        Object reply = node.call(request(position, options));
         assertTrue(
                 reply instanceof RespClient.Failure failure && failure.message().startsWith(code + " "),
                 Endpoint.format(reply));

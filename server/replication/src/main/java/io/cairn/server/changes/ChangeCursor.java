@@ -40,7 +40,7 @@ final class ChangeCursor {
         END
     }
 
-    private static final CommandTable TABLE = new CommandTable(Stream.concat(
+    static final CommandTable TABLE = new CommandTable(Stream.concat(
                     ReplicatedCommands.stream(new Broker(), FunctionEngine.TRUSTING).stream(),
                     ReplayedIndexCommands.commands().stream())
             .toList());

@@ -87,7 +87,7 @@ public final class ChangeFeed implements AutoCloseable {
                 .sub(Help.of(
                         "changes",
                         "server",
-                        "READ <position> [COUNT <count>] [BLOCK <milliseconds>] [MATCH <pattern>] [DB <index>]",
+                        "READ <position> [COUNT <count>] [BLOCK <milliseconds>] [MATCH <pattern>]... [DB <index>]",
                         "    Return the next position, the lag, and the committed transactions after a position.",
                         "    The position $ is the present, and - is the oldest one that is retained."))
                 .build();

@@ -1,5 +1,6 @@
 package io.cairn.server.changes;
 
+import io.cairn.server.command.CommandException;
 import io.cairn.wal.RecordCursor;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -10,6 +11,8 @@ import java.util.function.LongConsumer;
  * Reads one {@link ChangeBatch}. The batch ends between two transactions, unless it consists of a part of one that is too
  * large for the heap. A command is never divided.
  *
+ * <p>The feed of one database ends at a SWAPDB with another one, because that brings in keys that no command names.
+ *
  * <p><i>Immutable.</i>
  *
  * @param count the maximum number of transactions
@@ -17,6 +20,9 @@ import java.util.function.LongConsumer;
  * @param heap is told the total heap of the batch before that is allocated, and may wait or throw
  */
 public record ChangeReader(ChangeFilter filter, int count, long partBytes, LongConsumer heap) {
+    /** The start of the error at a swap. */
+    public static final String SWAPPED = "SWAPPED ";
+
     /** The heap after which no further transaction is begun. An event loop encodes that much in about a millisecond. */
     private static final long BATCH_BYTES = 4 << 20;
 
@@ -28,6 +34,7 @@ public record ChangeReader(ChangeFilter filter, int count, long partBytes, LongC
      *
      * @param records is before the record that contains the position
      * @param end the end of a transaction, up to which the records exist
+     * @throws CommandException if the next selected transaction swaps the filter's database with another one
      */
     public ChangeBatch read(RecordCursor records, History history, Position from, long end) throws IOException {
         ChangeCursor cursor = new ChangeCursor(records, from, end);
@@ -62,11 +69,26 @@ public record ChangeReader(ChangeFilter filter, int count, long partBytes, LongC
                 heap.accept(bytes + cursor.heapBytes());
                 cursor.load();
                 if (cursor.passes(filter)) {
-                    commands.add(cursor.change());
+                    Change change = cursor.change();
+                    if (FilterBoundary.isSwapAcross(change, filter)) {
+                        if (transactions.isEmpty()) {
+                            throw swapped(cursor, history);
+                        }
+                        return new ChangeBatch(history.at(reached, reachedDb), transactions);
+                    }
+                    commands.add(change);
                     bytes += cursor.heapBytes();
                 }
             }
         }
         return new ChangeBatch(history.at(cursor.offset(), cursor.db()), transactions);
+    }
+
+    private CommandException swapped(ChangeCursor cursor, History history) throws IOException {
+        while (cursor.next() == ChangeCursor.Step.CHANGE) {
+            // The error names the position after the transaction.
+        }
+        return new CommandException(SWAPPED + history.at(cursor.offset(), cursor.db())
+                + " is the position after a SWAPDB that has replaced the keys of database " + filter.db());
     }
 }

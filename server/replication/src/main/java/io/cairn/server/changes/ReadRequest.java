@@ -2,8 +2,9 @@ package io.cairn.server.changes;
 
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandException;
-import io.cairn.server.command.Glob;
 import io.cairn.server.command.Timeouts;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +27,7 @@ record ReadRequest(
         }
         long count = DEFAULT_COUNT;
         long blockMillis = -1;
-        Glob pattern = null;
+        List<byte[]> patterns = new ArrayList<>();
         long db = ChangeFilter.ANY_DB;
         for (int i = 3; i < call.count(); i += 2) {
             if (i + 1 == call.count()) {
@@ -35,9 +36,9 @@ record ReadRequest(
                 count = call.atLeast(i + 1, 1, "COUNT must be a positive integer");
             } else if (call.is(i, "block")) {
                 blockMillis = Timeouts.millis(call, i + 1);
-            } else if (call.is(i, "match") && pattern == null) { // A second filter must not silently replace the first.
-                pattern = new Glob(call.arg(i + 1));
-            } else if (call.is(i, "db") && db == ChangeFilter.ANY_DB) {
+            } else if (call.is(i, "match")) {
+                patterns.add(call.arg(i + 1));
+            } else if (call.is(i, "db") && db == ChangeFilter.ANY_DB) { // A second one must not replace the first.
                 db = call.integer(i + 1);
                 if (db < 0 || db >= call.batch().databases()) {
                     throw new CommandException("ERR DB index is out of range");
@@ -51,6 +52,6 @@ record ReadRequest(
                 call.is(2, "-"),
                 (int) Math.min(count, Integer.MAX_VALUE),
                 blockMillis,
-                new ChangeFilter(pattern, (int) db));
+                ChangeFilter.of(patterns, (int) db));
     }
 }

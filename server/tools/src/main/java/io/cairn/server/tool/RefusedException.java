@@ -12,7 +12,7 @@ public final class RefusedException extends IOException {
 
     private final String error;
 
-    RefusedException(String error) {
+    public RefusedException(String error) {
         this("the server", error);
     }
 

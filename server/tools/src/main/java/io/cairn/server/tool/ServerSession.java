@@ -233,6 +233,12 @@ public final class ServerSession implements Closeable {
         return snapshot("PSYNC", "?", "-1");
     }
 
+    /** Tells the sender of a snapshot that this side is still working on it, with a newline as a replica does. */
+    public void keepAlive() throws IOException {
+        connection.output().write('\n');
+        connection.flush();
+    }
+
     private RdbInput snapshot(String... request) throws IOException {
         for (String[] option : SNAPSHOT_OPTIONS) {
             try {

@@ -4,6 +4,7 @@ import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.archive.ArchiveKeys;
 import io.cairn.server.backup.archive.KeyFile;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Mixin;
@@ -26,6 +27,12 @@ public final class KeyOptions {
     /** Opens the archive at a directory or URL. */
     public Archive open(String location) throws IOException {
         return open(location, null);
+    }
+
+    /** Whether there is a key file that {@link #open} can read again, which a pipe is not. */
+    public boolean canReread() {
+        Path named = file.path();
+        return named != null && Files.isRegularFile(named);
     }
 
     /** @param configured the key file of a server's configuration, which applies if no other one is given */

@@ -5,12 +5,14 @@ import io.cairn.server.changes.ChangeBatch;
 import io.cairn.server.changes.Position;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 import tools.jackson.core.ObjectWriteContext;
 import tools.jackson.core.json.JsonFactory;
@@ -24,6 +26,10 @@ import tools.jackson.core.json.JsonWriteFeature;
  */
 final class ChangePrinter {
     private static final int FLUSH_BYTES = 64 << 10;
+
+    /** A full pipe accepts this many bytes as soon as its reader has taken as many. */
+    private static final int PIPE_PAGE_BYTES = 4 << 10;
+
     private static final JsonFactory JSON = JsonFactory.builder()
             .disable(JsonWriteFeature.ESCAPE_FORWARD_SLASHES)
             .enable(JsonWriteFeature.ESCAPE_NON_ASCII)
@@ -34,6 +40,8 @@ final class ChangePrinter {
     private final ByteArrayOutputStream lines = new ByteArrayOutputStream();
     private final JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), lines);
     private final CharsetDecoder utf8 = StandardCharsets.UTF_8.newDecoder();
+    private final OutputStream pages = new Pages();
+    private @Nullable Runnable progress;
 
     ChangePrinter(PrintStream out) {
         this.out = out;
@@ -47,6 +55,17 @@ final class ChangePrinter {
         json.writeBooleanProperty("last", transaction.isLast());
         commands(transaction.commands());
         end();
+    }
+
+    void position(Position position) throws IOException {
+        begin("position");
+        json.writeStringProperty("position", position.toString());
+        end();
+    }
+
+    /** Sets what runs whenever the reader has taken some of the output, or null for nothing. */
+    void onProgress(@Nullable Runnable listener) {
+        progress = listener;
     }
 
     void beginSnapshot() throws IOException {
@@ -109,10 +128,32 @@ final class ChangePrinter {
 
     /** Writes the buffered lines. */
     void flush() throws IOException {
-        lines.writeTo(out);
+        lines.writeTo(pages);
         lines.reset();
         if (out.checkError()) {
             throw new OutputException();
+        }
+    }
+
+    /** Writes in small steps while someone follows the progress. */
+    private final class Pages extends OutputStream {
+        @Override
+        public void write(int next) {
+            out.write(next);
+        }
+
+        @Override
+        public void write(byte[] bytes, int from, int length) {
+            Runnable listener = progress;
+            if (listener == null) {
+                out.write(bytes, from, length);
+                return;
+            }
+            for (int done = 0; done < length; done += PIPE_PAGE_BYTES) {
+                out.write(bytes, from + done, Math.min(PIPE_PAGE_BYTES, length - done));
+                out.flush();
+                listener.run();
+            }
         }
     }
 

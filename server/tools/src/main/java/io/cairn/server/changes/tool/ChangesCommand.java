@@ -4,21 +4,26 @@ import io.cairn.platform.files.StateFile;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.backup.archive.Archive;
 import io.cairn.server.backup.tool.KeyOptions;
+import io.cairn.server.changes.Change;
 import io.cairn.server.changes.ChangeBatch;
 import io.cairn.server.changes.ChangeFilter;
+import io.cairn.server.changes.ChangeReader;
+import io.cairn.server.changes.FilterBoundary;
 import io.cairn.server.changes.Position;
-import io.cairn.server.command.Glob;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
+import io.cairn.server.tool.KeyPattern;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ServerSession;
+import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +56,11 @@ import picocli.CommandLine.Option;
             "",
             "Members of a group that run release 1.5 have no feed, and are skipped.",
             "",
-            "For --snapshot, the server reads all keys, whatever the filter selects."
+            "For --snapshot, the server reads all keys, whatever the filter selects. With --db, it also prints a new"
+                    + " snapshot after SWAPDB has replaced that database."
         },
-        exitCodeList = "3:The feed cannot continue at the position, because that was discarded or is not retained")
+        exitCodeList = "3:The feed cannot continue, because the position was discarded or is not retained, or because a"
+                + " change depends on keys that the filter excludes")
 @Examples({
     "cairn changes --match 'order:*'",
     "# Print all keys and then their changes, and resume after a restart",
@@ -61,9 +68,24 @@ import picocli.CommandLine.Option;
 })
 public final class ChangesCommand implements Callable<Integer> {
     private static final String BLOCK_MILLIS = "1000";
+    private static final int MAX_NAMED_KEYS = 5;
 
     /** The heartbeats of a group advance the position, by default every 10 seconds. A member that misses them is cut off. */
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(15);
+
+    /** A change depends on a key that the filter excludes. */
+    private static final class ExcludedKeyException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        ExcludedKeyException(Change change) {
+            super(KeyText.of(change.args().getFirst()) + " of the keys "
+                    + change.keys().stream()
+                            .limit(MAX_NAMED_KEYS)
+                            .map(KeyText::of)
+                            .toList() + " in database "
+                    + change.db() + " depends on a key that the filter excludes");
+        }
+    }
 
     private final Console console;
     private final ChangePrinter printer;
@@ -85,7 +107,7 @@ public final class ChangesCommand implements Callable<Integer> {
             names = "--position-file",
             paramLabel = "FILE",
             description =
-                    "Record the position in this file. If it exists, resume there and ignore --from and --snapshot")
+                    "Record the position in this file. If it exists, resume there instead of at --from or a snapshot")
     private @Nullable Path positionFile;
 
     @Option(
@@ -99,12 +121,19 @@ public final class ChangesCommand implements Callable<Integer> {
     @Option(
             names = "--match",
             paramLabel = "PATTERN",
-            description =
-                    "Only commands with a key that matches this glob pattern, and those that remove or swap databases")
-    private @Nullable String pattern;
+            converter = KeyPattern.Converter.class,
+            description = "Only commands with a key that matches this glob pattern, and those that remove or swap"
+                    + " databases. \\xNN stands for a byte. It can be repeated")
+    private List<KeyPattern> patterns = new ArrayList<>();
 
     @Option(names = "--db", paramLabel = "N", description = "Only commands with a key in this database, likewise")
     private @Nullable Integer db;
+
+    @Option(
+            names = "--partial",
+            description = "Also print the commands that cannot be repeated on the selected keys alone, such as a RENAME"
+                    + " or MOVE from an excluded key. Use it if the reader keeps no copy, or reads the keys again")
+    private boolean isPartial;
 
     @Option(names = "--no-follow", description = "Exit at the end of the feed")
     private boolean exitsAtEnd;
@@ -115,7 +144,10 @@ public final class ChangesCommand implements Callable<Integer> {
     @Mixin
     private ServerAddress server = new ServerAddress();
 
+    private ChangeFilter filter = ChangeFilter.of(List.of(), ChangeFilter.ANY_DB);
+    private @Nullable Archive gaps;
     private @Nullable Position recorded;
+    private @Nullable Position printed; // the last position that the reader knows
     private boolean isInTransaction; // whether the next transaction that is printed continues an earlier part
 
     public ChangesCommand(Console console) {
@@ -130,19 +162,25 @@ public final class ChangesCommand implements Callable<Integer> {
             console.say(usage + "; see cairn changes --help");
             return ExitStatus.USAGE;
         }
-        Archive gaps = archive == null ? null : keys.open(archive);
+        filter = ChangeFilter.of(
+                patterns.stream().map(KeyPattern::bytes).toList(), db == null ? ChangeFilter.ANY_DB : db);
+        gaps = archive == null ? null : keys.open(archive);
         recorded = positionFile == null ? null : PositionText.read(positionFile);
+        String restart =
+                "start again with --snapshot" + (positionFile == null ? "" : ", after deleting " + positionFile);
         try (FeedNodes nodes = new FeedNodes(server, console)) {
-            follow(nodes, start(nodes), gaps);
+            follow(nodes, start(nodes));
             return ExitStatus.SUCCESS;
         } catch (RefusedException e) {
-            if (!e.error().startsWith("DIVERGED ") && !isNotRetained(e)) {
+            if (!e.error().startsWith("DIVERGED ") && !isNotRetained(e) && !isSwapped(e)) {
                 throw e;
             }
-            console.say("the feed cannot continue: " + e.error() + "; start again with --snapshot"
-                    + (positionFile == null ? "" : ", after deleting " + positionFile));
-            return ExitStatus.PROBLEM_FOUND;
+            console.say("the feed cannot continue: " + e.error() + "; " + restart);
+        } catch (ExcludedKeyException e) {
+            console.say("the feed cannot continue: " + e.getMessage() + "; widen the filter and " + restart
+                    + ", or add --partial if the reader does not repeat the commands");
         }
+        return ExitStatus.PROBLEM_FOUND;
     }
 
     private @Nullable String usageError() {
@@ -152,40 +190,61 @@ public final class ChangesCommand implements Callable<Integer> {
         if (from != null && !from.equals("-") && !from.equals("$") && PositionText.parse(from) == null) {
             return "--from is not a position: " + PositionText.problem(from);
         }
+        if (patterns.stream().anyMatch(pattern -> pattern.text().isEmpty())) {
+            return "--match is empty"; // the likely result of an unset shell variable
+        }
         return db != null && db < 0 ? "--db is negative" : null;
     }
 
     /** Returns the first position, which is recorded before any transaction is printed. */
     private Position start(FeedNodes nodes) throws IOException, InterruptedException {
         Position given = recorded != null || from == null ? recorded : PositionText.parse(from);
-        ChangeBatch first;
-        if (given != null) {
-            first = new ChangeBatch(given, List.of());
-        } else if (startsWithSnapshot) {
-            first = new ChangeBatch(nodes.call(this::printSnapshot), List.of());
-            nodes.close();
-        } else {
-            first = nodes.call(session -> FeedReply.read(session, from == null ? "$" : from, options(false)))
-                    .batch();
+        if (given == null && startsWithSnapshot) {
+            return snapshot(nodes);
         }
+        printed = given;
+        ChangeBatch first = given != null
+                ? new ChangeBatch(given, List.of())
+                : nodes.call(session -> FeedReply.read(session, from == null ? "$" : from, options(false)))
+                        .batch();
         print(first);
         return first.next();
     }
 
-    /** A node that has no feed refuses the first request. Its snapshot could contain uncommitted writes. */
-    private Position printSnapshot(ServerSession session) throws IOException {
-        FeedReply.read(session, "$", options(false));
-        return FeedSnapshot.print(session, filter(), printer);
+    private Position snapshot(FeedNodes nodes) throws IOException, InterruptedException {
+        Position position = nodes.call(session -> {
+            // A node that has no feed refuses this. Its snapshot could contain uncommitted writes.
+            FeedReply.read(session, "$", List.of("DB", String.valueOf(db == null ? 0 : db)));
+            return FeedSnapshot.print(session, filter, printer);
+        });
+        nodes.close();
+        printed = position;
+        print(new ChangeBatch(position, List.of()));
+        return position;
     }
 
-    private void follow(FeedNodes nodes, Position start, @Nullable Archive gaps)
-            throws IOException, InterruptedException {
+    private void follow(FeedNodes nodes, Position start) throws IOException, InterruptedException {
+        for (Position position = start; ; position = snapshot(nodes)) {
+            try {
+                followTransactions(nodes, position);
+                return;
+            } catch (RefusedException e) {
+                if (!startsWithSnapshot || !isSwapped(e)) {
+                    throw e;
+                }
+                console.say("printing a new snapshot, because SWAPDB has replaced database " + db);
+            }
+        }
+    }
+
+    private void followTransactions(FeedNodes nodes, Position start) throws IOException, InterruptedException {
         Position position = start;
         long advancedNanos = Stopwatch.nanos();
         for (boolean blocks = false; ; blocks = true) {
-            FeedReply reply = read(nodes, position, blocks, gaps);
+            FeedReply reply = read(nodes, position, blocks);
             print(reply.batch());
             if (exitsAtEnd && reply.lagBytes() == 0) {
+                print(new ChangeBatch(reply.batch().next(), List.of()));
                 return;
             }
             if (reply.batch().next().offset() > position.offset()) {
@@ -199,7 +258,7 @@ public final class ChangesCommand implements Callable<Integer> {
     }
 
     /** Reads from the current node. What that does not retain may be on another member, or else in the archive. */
-    private FeedReply read(FeedNodes nodes, Position position, boolean blocks, @Nullable Archive gaps)
+    private FeedReply read(FeedNodes nodes, Position position, boolean blocks)
             throws IOException, InterruptedException {
         try {
             return nodes.call(session -> FeedReply.read(session, position.toString(), options(blocks)));
@@ -213,11 +272,11 @@ public final class ChangesCommand implements Callable<Integer> {
             if (other != null) {
                 return other;
             }
-            if (gaps == null) {
+            if (archive == null) {
                 throw e;
             }
             Position oldest = nodes.call(session -> oldest(session, position));
-            if (!oldest.equals(position) && !fill(gaps, position, oldest)) {
+            if (!oldest.equals(position) && !fill(archive, position, oldest)) {
                 throw e;
             }
             return new FeedReply(new ChangeBatch(oldest, List.of()), Long.MAX_VALUE);
@@ -239,15 +298,22 @@ public final class ChangesCommand implements Callable<Integer> {
         }
     }
 
-    private boolean fill(Archive gaps, Position position, Position oldest) throws IOException {
-        ArchivedChanges changes = ArchivedChanges.between(gaps, position, oldest);
+    private boolean fill(String location, Position position, Position oldest) throws IOException {
+        if (keys.canReread()) { // The key may have been rotated since the start.
+            gaps = keys.open(location);
+        }
+        ArchivedChanges changes = ArchivedChanges.between(Objects.requireNonNull(gaps), position, oldest);
         if (changes == null) {
             console.say("the archive has no WAL that leads from offset " + position.offset() + " of this history to the"
                     + " server's offset " + oldest.offset());
             return false;
         }
         console.say("reading offsets " + position.offset() + " to " + oldest.offset() + " from the archive");
-        changes.read(position, filter(), this::print);
+        try {
+            changes.read(position, filter, this::print);
+        } catch (CommandException e) {
+            throw new RefusedException(e.reply()); // as the server would have replied
+        }
         return true;
     }
 
@@ -255,35 +321,59 @@ public final class ChangesCommand implements Callable<Integer> {
         return e.error().startsWith("NOTRETAINED ");
     }
 
+    private static boolean isSwapped(RefusedException e) {
+        return e.error().startsWith(ChangeReader.SWAPPED);
+    }
+
+    /** Each character of the result stands for one byte. */
     private List<String> options(boolean blocks) {
         List<String> options = new ArrayList<>(blocks ? List.of("BLOCK", BLOCK_MILLIS) : List.of());
         options.addAll(List.of("COUNT", "10000")); // because each batch costs a sync of the position file
-        if (pattern != null) {
-            options.addAll(List.of("MATCH", pattern));
-        }
+        patterns.forEach(pattern -> options.addAll(List.of("MATCH", pattern.text())));
         if (db != null) {
             options.addAll(List.of("DB", db.toString()));
         }
         return options;
     }
 
-    private ChangeFilter filter() {
-        return new ChangeFilter(
-                pattern == null ? null : new Glob(pattern.getBytes(StandardCharsets.UTF_8)),
-                db == null ? ChangeFilter.ANY_DB : db);
-    }
-
+    /** Prints a batch, or its position if it is empty, so that the reader of a quiet filter does not fall behind. */
     private void print(ChangeBatch batch) throws IOException {
         for (ChangeBatch.Transaction transaction : batch.transactions()) {
+            requireRepeatable(transaction);
             printer.transaction(transaction, !isInTransaction);
             isInTransaction = !transaction.isLast();
+            printed = transaction.position();
         }
-        printer.flush();
         Position next = batch.next();
         isInTransaction = next.isInTransaction();
-        if (positionFile != null && !next.isInTransaction() && !next.equals(recorded)) {
-            new StateFile(positionFile.toAbsolutePath()).write(next + "\n");
-            recorded = next;
+        if (batch.transactions().isEmpty()
+                && !isInTransaction
+                && (printed == null || next.offset() > printed.offset())) {
+            printer.position(next);
+            printed = next;
+        }
+        record(next);
+    }
+
+    private void requireRepeatable(ChangeBatch.Transaction transaction) throws IOException {
+        for (Change change : transaction.commands()) {
+            boolean isSwap = FilterBoundary.isSwapAcross(change, filter); // A server of release 2.0 delivers it.
+            if (isSwap || (!isPartial && FilterBoundary.dependsOnExcludedKey(change, filter))) {
+                if (printed != null && (recorded == null || printed.offset() > recorded.offset())) {
+                    record(printed);
+                }
+                throw isSwap
+                        ? new RefusedException(ChangeReader.SWAPPED + transaction.position() + " follows a SWAPDB")
+                        : new ExcludedKeyException(change);
+            }
+        }
+    }
+
+    private void record(Position position) throws IOException {
+        printer.flush();
+        if (positionFile != null && !position.isInTransaction() && !position.equals(recorded)) {
+            new StateFile(positionFile.toAbsolutePath()).write(position + "\n");
+            recorded = position;
         }
     }
 }

@@ -19,10 +19,11 @@ import java.util.stream.Stream;
  * @param lagBytes the committed WAL after the batch
  */
 record FeedReply(ChangeBatch batch, long lagBytes) {
-    /** Sends the command with the arguments after its position. */
+    /** Sends the command with the arguments after its position, in which each character stands for one byte. */
     static FeedReply read(ServerSession session, String position, List<String> options) throws IOException {
         session.send(Stream.concat(Stream.of("CHANGES", "READ", position), options.stream())
-                .toArray(String[]::new));
+                .map(word -> word.getBytes(StandardCharsets.ISO_8859_1))
+                .toArray(byte[][]::new));
         List<Object> reply = session.receiveAll();
         List<ChangeBatch.Transaction> transactions = new ArrayList<>();
         for (Object element : (List<?>) reply.get(2)) {

@@ -3,6 +3,7 @@ package io.cairn.server.changes.tool;
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FilteringSink;
 import io.cairn.engine.entry.StreamId;
+import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.changes.Change;
 import io.cairn.server.changes.ChangeFilter;
 import io.cairn.server.changes.History;
@@ -20,6 +21,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Prints the selected keys of a server's snapshot as the commands that create them, and finds its position in the feed.
@@ -30,7 +34,13 @@ final class FeedSnapshot implements RdbEvents {
     /** The server sends keepalives while it prepares, but may pause a snapshot for its clients. */
     private static final int TIMEOUT_MILLIS = 60_000;
 
+    /** Well below the shortest repl-timeout. */
+    private static final long KEEPALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
+    private static final Logger LOG = LoggerFactory.getLogger(FeedSnapshot.class);
+
     private final Map<String, String> fields = new HashMap<>();
+    private long keepaliveNanos = Stopwatch.nanos();
     private int db;
     private List<byte[]> key = List.of();
 
@@ -62,11 +72,29 @@ final class FeedSnapshot implements RdbEvents {
         session.timeout(TIMEOUT_MILLIS);
         RdbInput input = session.committedSnapshot();
         printer.beginSnapshot();
-        new RdbReader(input, RdbReadOptions.DEFAULT.withDatabases(Integer.MAX_VALUE)).read(selected, this);
+        printer.onProgress(() -> keepAlive(session));
+        try {
+            new RdbReader(input, RdbReadOptions.DEFAULT.withDatabases(Integer.MAX_VALUE)).read(selected, this);
+        } finally {
+            printer.onProgress(null);
+        }
         Position position = new History(WalIdentity.of(field("repl-id")))
                 .at(Long.parseLong(field("repl-offset")), Integer.parseInt(field("repl-stream-db")));
         printer.endSnapshot(position);
         return position;
+    }
+
+    /** The socket buffers hold megabytes, so the server would take a slow reader for one that has stopped. */
+    private void keepAlive(ServerSession session) {
+        if (Stopwatch.nanos() - keepaliveNanos < KEEPALIVE_NANOS) {
+            return;
+        }
+        keepaliveNanos = Stopwatch.nanos();
+        try {
+            session.keepAlive();
+        } catch (IOException e) {
+            LOG.debug("cannot send a keepalive; a read reports that if the snapshot is incomplete", e);
+        }
     }
 
     private String field(String name) {
