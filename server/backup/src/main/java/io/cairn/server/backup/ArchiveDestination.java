@@ -112,7 +112,7 @@ final class ArchiveDestination implements Destination {
     public void claim(Cancellation cancellation) throws IOException {
         Archive.make(storage);
         archive().requireKeyIfEncrypted();
-        Objects.requireNonNull(ownership).take(cancellation);
+        Objects.requireNonNull(ownership).claim(cancellation);
     }
 
     @Override

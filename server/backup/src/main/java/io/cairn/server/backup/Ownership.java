@@ -32,6 +32,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The owner is the process whose random token is in {@code OWNER}. It checks that before it stores a file.
+ *   <li>Without a claim, {@code OWNER} is only created if it does not exist, so one of two new servers is refused.
  *   <li>Each process replaces the token, so two copies of one data directory cannot both remain the owner.
  *   <li>The data directory records the old and the new token first, so a crash in between leaves it the owner.
  *   <li>A copy of a running owner's directory has its token, and is told apart by the {@link RunMark}. Where that cannot
@@ -140,16 +141,41 @@ final class Ownership {
         }
     }
 
-    /** Makes this process the owner, replacing any previous owner. */
+    /** Makes this process the owner of an archive that has none, or that belongs to this data directory. */
     void take(Cancellation cancellation) throws IOException {
         Owner before = owner();
+        if (before != null && !ownTokens().contains(before.token())) {
+            throw belongsTo(before);
+        }
         cancellation.check();
+        if (before != null) {
+            replace(before);
+            return;
+        }
+        // The token stays the same, because the request of a failed attempt may still arrive.
+        DurableFiles.write(tokens, HEADER + "token " + token + "\n");
+        storage.putIfAbsent(text(), FILE);
+        require();
+    }
+
+    /** Makes this process the owner, replacing any previous owner. */
+    void claim(Cancellation cancellation) throws IOException {
+        Owner before = owner();
+        cancellation.check();
+        replace(before);
+    }
+
+    private void replace(@Nullable Owner before) throws IOException {
         String next = EngineOptions.randomId();
         String own = before != null && ownTokens().contains(before.token()) ? "token " + before.token() + "\n" : "";
         DurableFiles.write(tokens, HEADER + own + "token " + next + "\n");
         token = next;
+        storage.put(text(), FILE);
+    }
+
+    private String text() {
         String server = Platform.CURRENT.hostName() + ":" + dataDir + " since " + Moments.text(clock.wallMillis());
-        storage.put(HEADER + "token " + next + "\nserver " + server.replaceAll("[^ -~]", "?") + "\n", FILE);
+        return HEADER + "token " + token + "\nserver " + server.replaceAll("[^ -~]", "?") + "\n";
     }
 
     /** Fails unless this process is the owner. */

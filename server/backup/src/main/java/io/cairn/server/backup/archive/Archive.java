@@ -4,7 +4,6 @@ import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.DurableFiles;
 import io.cairn.server.backup.storage.Locations;
 import io.cairn.server.backup.storage.Storage;
-import io.cairn.server.backup.storage.TransferTimeout;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -98,7 +97,7 @@ public final class Archive {
     }
 
     public static Archive open(String location, ArchiveKeys keys) throws IOException {
-        return open(Locations.storage(location, TransferTimeout.NONE), keys);
+        return open(Locations.ofTool(location), keys);
     }
 
     public static Archive open(Storage storage, ArchiveKeys keys) throws IOException {
@@ -119,7 +118,7 @@ public final class Archive {
 
     /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
     public static Archive make(String location) throws IOException {
-        return make(Locations.storage(location, TransferTimeout.NONE));
+        return make(Locations.ofTool(location));
     }
 
     public static Archive make(Storage storage) throws IOException {
@@ -129,7 +128,7 @@ public final class Archive {
                     .allMatch(entry -> entry.name().matches("[.].*|lost[+]found|" + MARK + DurableFiles.NEXT))) {
                 throw new IOException(storage.describe("") + " is not empty, and holds no backups: choose another one");
             }
-            storage.put(MARK_TEXT, MARK);
+            storage.putIfAbsent(MARK_TEXT, MARK); // another server may have marked it as encrypted meanwhile
         }
         return open(storage, ArchiveKeys.NONE);
     }

@@ -80,8 +80,11 @@ final class ArchiveId {
                 }
             }
         }
-        String created = EngineOptions.randomId();
-        storage.put(created + "\n", FILE);
-        return created;
+        storage.putIfAbsent(EngineOptions.randomId() + "\n", FILE);
+        String stored = read(); // another server may have been first
+        if (stored == null) {
+            throw new NoSuchFileException(storage.locate(FILE));
+        }
+        return stored;
     }
 }

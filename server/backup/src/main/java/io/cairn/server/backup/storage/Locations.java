@@ -29,8 +29,17 @@ public final class Locations {
 
     /** The storage at a location. An upload to a bucket fails after the timeout. */
     public static Storage storage(String location, TransferTimeout timeout) throws IOException {
+        return storage(location, timeout, new ReadRetries(0));
+    }
+
+    /** The storage at a location for a tool, whose reads wait for a minute during an outage of a bucket. */
+    public static Storage ofTool(String location) throws IOException {
+        return storage(location, TransferTimeout.NONE, new ReadRetries(ReadRetries.TOOL_MILLIS));
+    }
+
+    private static Storage storage(String location, TransferTimeout timeout, ReadRetries retries) throws IOException {
         return isUrl(location)
-                ? new S3Storage(S3Location.parse(location), timeout)
+                ? new S3Storage(S3Location.parse(location), timeout, retries)
                 : new DirectoryStorage(Path.of(location).toAbsolutePath().normalize());
     }
 }

@@ -10,6 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
 import software.amazon.awssdk.core.ResponseBytes;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
@@ -26,6 +28,7 @@ import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.utils.StringUtils;
 
@@ -34,7 +37,7 @@ import software.amazon.awssdk.utils.StringUtils;
  * every write that has completed.
  *
  * <p>The client has no threads or connections of its own, so it needs no closing. It retries a request three times if it
- * fails or its response is incomplete.
+ * fails or its response is incomplete, and {@link ReadRetries} may then repeat a read.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -43,6 +46,11 @@ final class S3Storage implements Storage {
     private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
     private static final int HEADER_BYTES = 5 << 10; // more than the first segment of an encrypted file
     private static final int CHUNK_BYTES = 4 << 20;
+    private static final int MAX_ATTEMPTS = 4;
+    private static final int BAD_REQUEST = 400;
+    private static final int CONFLICT = 409;
+    private static final int PRECONDITION_FAILED = 412;
+    private static final int NOT_IMPLEMENTED = 501;
     private static final int RANGE_NOT_SATISFIABLE = 416;
 
     /** One request can store up to 5 GiB, and a file can have 10,000 parts. */
@@ -50,15 +58,17 @@ final class S3Storage implements Storage {
 
     private final S3Location location;
     private final TransferTimeout timeout;
+    private final ReadRetries retries;
     private final long partBytes;
     private final S3Client client;
 
-    S3Storage(S3Location location, TransferTimeout timeout) throws IOException {
-        this(location, timeout, PART_BYTES);
+    S3Storage(S3Location location, TransferTimeout timeout, ReadRetries retries) throws IOException {
+        this(location, timeout, retries, PART_BYTES);
     }
 
     /** @param partBytes larger files are sent as multipart uploads */
-    S3Storage(S3Location location, TransferTimeout timeout, long partBytes) throws IOException {
+    S3Storage(S3Location location, TransferTimeout timeout, ReadRetries retries, long partBytes) throws IOException {
+        this.retries = retries;
         this.location = location;
         this.timeout = timeout;
         this.partBytes = partBytes;
@@ -83,6 +93,12 @@ final class S3Storage implements Storage {
         S3ClientBuilder builder = S3Client.builder()
                 .httpClient(http)
                 .region(region)
+                // The circuit breaker would end all retries for a while after an outage.
+                .overrideConfiguration(
+                        overrides -> overrides.retryStrategy(AwsRetryStrategy.standardRetryStrategy().toBuilder()
+                                .maxAttempts(MAX_ATTEMPTS)
+                                .circuitBreakerEnabled(false)
+                                .build()))
                 // Many S3 services lack chunked encoding and the newer checksums; all check Content-MD5.
                 .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
@@ -103,6 +119,14 @@ final class S3Storage implements Storage {
         }
     }
 
+    private <T> T callToRead(String name, Supplier<T> request) throws IOException {
+        try {
+            return retries.call(request);
+        } catch (SdkException e) {
+            throw S3Errors.translate(e, location, name);
+        }
+    }
+
     @Override
     public String locate(String name) {
         return location.url(name);
@@ -117,7 +141,7 @@ final class S3Storage implements Storage {
     public List<Entry> list(String directory) throws IOException {
         String prefix = location.key(directory.isEmpty() ? "" : directory + "/");
         int root = location.prefix().length();
-        return call("", () -> {
+        return callToRead("", () -> {
             List<Entry> files = new ArrayList<>();
             for (ListObjectsV2Response page : client.listObjectsV2Paginator(
                     request -> request.bucket(location.bucket()).prefix(prefix).delimiter("/"))) {
@@ -137,7 +161,7 @@ final class S3Storage implements Storage {
 
     @Override
     public long size(String name) throws IOException {
-        return call(
+        return callToRead(
                 name,
                 () -> client.headObject(
                                 request -> request.bucket(location.bucket()).key(location.key(name)))
@@ -161,14 +185,32 @@ final class S3Storage implements Storage {
 
     @Override
     public void put(String text, String name) throws IOException {
+        call(name, () -> putText(text, name, null));
+    }
+
+    /** It is atomic unless the service rejects or ignores {@code If-None-Match}. */
+    @Override
+    public void putIfAbsent(String text, String name) throws IOException {
+        try {
+            putText(text, name, "*");
+        } catch (SdkException e) {
+            int status = e instanceof S3Exception refused ? refused.statusCode() : 0;
+            if (status == NOT_IMPLEMENTED || status == BAD_REQUEST) {
+                Storage.super.putIfAbsent(text, name);
+            } else if (status != PRECONDITION_FAILED && !(status == CONFLICT && new ArchiveFile(this, name).exists())) {
+                throw S3Errors.translate(e, location, name);
+            }
+        }
+    }
+
+    private PutObjectResponse putText(String text, String name, @Nullable String ifNoneMatch) {
         byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-        call(
-                name,
-                () -> client.putObject(
-                        request -> request.bucket(location.bucket())
-                                .key(location.key(name))
-                                .contentMD5(S3Upload.md5(bytes)),
-                        RequestBody.fromBytes(bytes)));
+        return client.putObject(
+                request -> request.bucket(location.bucket())
+                        .key(location.key(name))
+                        .ifNoneMatch(ifNoneMatch)
+                        .contentMD5(S3Upload.md5(bytes)),
+                RequestBody.fromBytes(bytes));
     }
 
     @Override
@@ -226,9 +268,9 @@ final class S3Storage implements Storage {
         private void fetch() throws IOException {
             try {
                 ResponseBytes<GetObjectResponse> response =
-                        client.getObjectAsBytes(request -> request.bucket(location.bucket())
+                        retries.call(() -> client.getObjectAsBytes(request -> request.bucket(location.bucket())
                                 .key(location.key(name))
-                                .range("bytes=" + fetched + "-" + (fetched + chunkBytes - 1)));
+                                .range("bytes=" + fetched + "-" + (fetched + chunkBytes - 1))));
                 chunk = response.asByteArrayUnsafe();
                 consumed = 0;
                 fetched += chunk.length;

@@ -68,6 +68,16 @@ public interface Storage {
     /** Stores a short text atomically and durably. */
     void put(String text, String name) throws IOException;
 
+    /**
+     * Like {@link #put(String, String)}, but leaves an existing file as it is. The caller must read the file to learn whose text
+     * it has, because a request that is repeated finds its own file. The default is not atomic.
+     */
+    default void putIfAbsent(String text, String name) throws IOException {
+        if (!new ArchiveFile(this, name).exists()) {
+            put(text, name);
+        }
+    }
+
     /** Deletes a file if it exists. */
     void delete(String name) throws IOException;
 

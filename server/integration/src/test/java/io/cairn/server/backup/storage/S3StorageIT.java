@@ -35,7 +35,7 @@ final class S3StorageIT {
     @BeforeEach
     void start() throws IOException {
         s3 = new S3Server(directory.resolve("s3"));
-        storage = new S3Storage(S3Location.parse(s3.url("a")), TransferTimeout.NONE, PART_BYTES);
+        storage = new S3Storage(S3Location.parse(s3.url("a")), TransferTimeout.NONE, new ReadRetries(0), PART_BYTES);
     }
 
     @AfterEach
