@@ -364,6 +364,13 @@ final class RestorePlanner {
         }
     }
 
+    private static String ambiguity(String command, Units.Run run) {
+        return "the last archived " + command + " ends a run of " + run.count() + " such commands, from offset "
+                + run.first().start() + " at " + Moments.text(run.first().unit().millis()) + " to offset "
+                + run.last().start() + " at " + Moments.text(run.last().unit().millis())
+                + ": add --occurrence first to stop before all of them, or --occurrence last to undo only the last one";
+    }
+
     private RestorePlan before(List<Timeline> candidates, String command) throws IOException {
         long until = target.untilMillis();
         // Keys are case-sensitive, but options such as ASYNC are not.
@@ -377,14 +384,24 @@ final class RestorePlanner {
                 if (until < 0 || knownMillis <= until) {
                     requireComplete(timeline); // the wanted occurrence could be in what is missing
                 }
-                Units.Occurrence found = timeline.bases().isEmpty()
+                Units.Run run = timeline.bases().isEmpty()
                         ? null
-                        : Units.last(timeline, new Units.CommandPattern(command, ignoresCase), until);
-                if (found != null) {
+                        : Units.lastRun(
+                                timeline,
+                                new CommandPattern(command, ignoresCase),
+                                until,
+                                target.inRun() != Target.InRun.LAST);
+                if (run != null) {
                     if (until > candidates.get(0).reachMillis()) { // a later occurrence may not be archived
                         refuse(notReached(candidates.get(0), true));
                     }
-                    notes.add("stopping before the last archived " + command
+                    if (run.count() > 1 && target.inRun() == null) {
+                        refuse(ambiguity(command, run));
+                    }
+                    boolean isFirst = run.count() > 1 && target.inRun() == Target.InRun.FIRST;
+                    Units.Occurrence found = isFirst ? run.first() : run.last();
+                    notes.add("stopping before the " + (isFirst ? "first of the last " + run.count() : "last")
+                            + " archived " + command
                             + (until < 0 ? "" : " up to " + Moments.text(until)) + ", which ran at "
                             + Moments.text(found.unit().millis()) + " in db "
                             + found.unit().db() + ": "

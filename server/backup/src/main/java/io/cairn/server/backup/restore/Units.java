@@ -7,9 +7,9 @@ import io.cairn.engine.replay.WalCommands;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Timeline;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,28 +19,22 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the reading thread.</i>
  */
 final class Units implements AutoCloseable {
-    /** A command to search for: its name, in any case, and its first arguments. */
-    record CommandPattern(List<String> words, boolean ignoresCase) {
-        CommandPattern(String command, boolean ignoresCase) {
-            this(List.of(command.strip().split("\\s+")), ignoresCase);
-        }
-
-        boolean matches(byte[][] args) {
-            if (args.length < words.size()) {
-                return false;
-            }
-            for (int i = 0; i < words.size(); i++) {
-                String arg = new String(args[i], StandardCharsets.UTF_8);
-                if ((i == 0 || ignoresCase) ? !arg.equalsIgnoreCase(words.get(i)) : !arg.equals(words.get(i))) {
-                    return false;
-                }
-            }
-            return true;
-        }
-    }
-
     /** A unit that was found, and the offset before it. */
     record Occurrence(long start, LoggedUnit unit) {}
+
+    /** Occurrences of which each has closely followed the previous one, as the commands of one bulk deletion do. */
+    record Run(Occurrence first, Occurrence last, long count) {
+        /** The longest pause within a run. A deletion pauses while it scans keys that do not match. */
+        static final long MAX_PAUSE_MILLIS = TimeUnit.MINUTES.toMillis(5);
+
+        boolean isContinuedAt(long millis) {
+            return millis - last.unit().millis() <= MAX_PAUSE_MILLIS;
+        }
+
+        Run followedBy(Run next) {
+            return new Run(first, next.last, count + next.count);
+        }
+    }
 
     private final ArchivedLog log;
     private final WalCommands commands;
@@ -115,30 +109,48 @@ final class Units implements AutoCloseable {
     }
 
     /**
-     * The last unit after a timeline's first base backup that contains a command, up to a time unless that is negative;
-     * null if there is none.
+     * The last run of the units after a timeline's first base backup that contain a command, up to a time unless that is
+     * negative; null if there is none.
+     *
+     * @param needsStart whether to search the earlier files too, in which the run may begin
      */
-    static @Nullable Occurrence last(Timeline timeline, CommandPattern pattern, long untilMillis) throws IOException {
-        List<LogPart> parts = timeline.partsAfter(timeline.bases().get(0));
-        for (int i = parts.size() - 1; i >= 0; i--) {
-            LogPart part = parts.get(i);
+    static @Nullable Run lastRun(Timeline timeline, CommandPattern pattern, long untilMillis, boolean needsStart)
+            throws IOException {
+        Run run = null;
+        for (LogPart part : timeline.partsAfter(timeline.bases().get(0)).reversed()) {
+            if (run != null
+                    && (!needsStart || run.first().unit().millis() - part.lastMillis() > Run.MAX_PAUSE_MILLIS)) {
+                break;
+            }
             if (untilMillis >= 0 && part.firstMillis() > untilMillis) {
                 continue;
             }
-            Occurrence found = null;
-            try (Units units = new Units(part, part.to())) {
-                while (units.next()) {
-                    if (units.start >= timeline.from()
-                            && units.unit.stream().anyMatch(pattern::matches)
-                            && (untilMillis < 0 || units.millis() <= untilMillis)) {
-                        found = new Occurrence(units.start, units.shown());
-                    }
+            for (Run earlier : runs(part, timeline.from(), pattern, untilMillis).reversed()) {
+                if (run != null && !earlier.isContinuedAt(run.first().unit().millis())) {
+                    return run;
                 }
-            }
-            if (found != null) {
-                return found;
+                run = run == null ? earlier : earlier.followedBy(run);
             }
         }
-        return null;
+        return run;
+    }
+
+    private static List<Run> runs(LogPart part, long from, CommandPattern pattern, long untilMillis)
+            throws IOException {
+        List<Run> runs = new ArrayList<>();
+        try (Units units = new Units(part, part.to())) {
+            while (units.next()) {
+                if (units.start >= from
+                        && units.unit.stream().anyMatch(pattern::matches)
+                        && (untilMillis < 0 || units.millis() <= untilMillis)) {
+                    Occurrence found = new Occurrence(units.start, units.shown());
+                    Run single = new Run(found, found, 1);
+                    boolean continues = !runs.isEmpty()
+                            && runs.getLast().isContinuedAt(found.unit().millis());
+                    runs.add(continues ? runs.removeLast().followedBy(single) : single);
+                }
+            }
+        }
+        return runs;
     }
 }

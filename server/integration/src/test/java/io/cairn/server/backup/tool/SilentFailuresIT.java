@@ -87,7 +87,7 @@ final class SilentFailuresIT {
             assertEquals("0", info(client, "archive_lag_bytes"));
             assertTrue(flushed.endsWith(" " + info(client, "archive_position") + "\n"), flushed);
         }
-        assertEquals("A a", restoredKeys(archive, "--before", "FLUSHALL"));
+        assertEquals("A a", restoredKeys(archive, "--before", "FLUSHALL", "--occurrence", "last"));
         assertSays(ToolRun.of("show", archive, "--before", "set a"), "db 0: SET a 2");
         assertSays(ToolRun.of("show", archive, "--until", "now"), "--until 'now' is 20", "the archive reaches");
         assertRefused("is 2001-09-09 01:46:40.000 UTC", "show", archive, "--until", "@1000000000");
@@ -215,6 +215,34 @@ final class SilentFailuresIT {
         }
         ToolRun.succeed("prune", archive, "--keep", 1);
         assertEquals("a b", restoredKeys(archive));
+    }
+
+    @Test
+    void aRunOfCommandsNeedsAChoiceAndAKeyMatchesAtAnyPosition() throws IOException {
+        TestClock clock = TestClock.running();
+        clock.stepWall(-3_600_000);
+        try (RunningServer server = RunningServer.start(clock, "--archive-dir", archive.toString());
+                RespClient client = new RespClient(server.port())) {
+            awaitArchived(client);
+            client.succeed("MSET", "old", 1, "a", "c", "b", 1, "c", 1, "d", 1, "e", 1);
+            client.succeed("UNLINK", "old");
+            clock.advance(301_000);
+            client.succeed("UNLINK", "a", "b");
+            client.succeed("MSET", "other", "e");
+            awaitArchived(client); // the run continues in another file
+            clock.advance(200_000);
+            client.succeed("UNLINK", "c", "d");
+            clock.advance(200_000);
+            client.succeed("UNLINK", "e");
+            awaitArchived(client);
+        }
+        ToolRun refused = ToolRun.of("restore", archive, directory.resolve("refused"), "--before", "UNLINK");
+        assertEquals(1, refused.status());
+        assertTrue(refused.messages().contains("a run of 3 such commands"), refused.messages());
+        assertEquals("a b c d e", restoredKeys(archive, "--before", "UNLINK", "--occurrence", "first"));
+        assertEquals("e other", restoredKeys(archive, "--before", "UNLINK", "--occurrence", "last"));
+        assertEquals("c d e other", restoredKeys(archive, "--before", "unlink d"));
+        assertEquals("", restoredKeys(archive, "--before", "MSET e"), "a value is not a key");
     }
 
     @Test

@@ -381,7 +381,15 @@ class SearchModelIT {
         run(source, Step.of("FLUSHALL"), Step.of("BACKUP", "FLUSH"));
         source.stop();
         Node restored = testbed.add(Program.IN_PROCESS, PATIENT);
-        CommandRun.of("backup", "restore", archive, restored.directory(), "--before", "FLUSHALL")
+        CommandRun.of(
+                        "backup",
+                        "restore",
+                        archive,
+                        restored.directory(),
+                        "--before",
+                        "FLUSHALL",
+                        "--occurrence",
+                        "last")
                 .exited(0);
         driver.verify(restored.start());
         driver.work(restored, UNITS);

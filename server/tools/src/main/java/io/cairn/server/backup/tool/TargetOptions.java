@@ -33,8 +33,16 @@ final class TargetOptions {
             names = "--before",
             paramLabel = "COMMAND",
             description = "Stop before the last archived occurrence of a command, such as FLUSHALL or 'DEL cart:7';"
-                    + " with --until, the last one up to that time")
+                    + " with --until, the last one up to that time. A key matches at any position in the command")
     private @Nullable String before;
+
+    @Option(
+            names = "--occurrence",
+            paramLabel = "first|last",
+            description =
+                    "Where --before stops in a run of matching commands with pauses of up to five minutes, such as those of"
+                            + " cairn delete. Without it, a restore refuses such a target")
+    private Target.@Nullable InRun inRun;
 
     @Option(
             names = "--base",
@@ -54,6 +62,9 @@ final class TargetOptions {
         if (offset != null && (until != null || before != null)) {
             throw new IllegalArgumentException("--offset cannot be combined with --until or --before");
         }
+        if (inRun != null && before == null) {
+            throw new IllegalArgumentException("--occurrence needs --before");
+        }
         if (offset != null && offset < 0) {
             throw new IllegalArgumentException("--offset must not be negative");
         }
@@ -70,6 +81,6 @@ final class TargetOptions {
                             ? ""
                             : " (" + local.toLocalDate() + " " + local.toLocalTime() + " in " + zone + ")"));
         }
-        return new Target(timeline == null ? 0 : timeline, base, millis, offset == null ? -1 : offset, before);
+        return new Target(timeline == null ? 0 : timeline, base, millis, offset == null ? -1 : offset, before, inRun);
     }
 }
