@@ -65,6 +65,7 @@ backup:
   seedReplicas: false
 
 # Starts a new release from backups. Nothing is restored once a node of the shard has data or any node is in a group.
+# The mode standalone needs backup.url, and a pod that has archived later data there fails instead of restoring again.
 restore:
   # One entry per shard: the URL of one pod's archive, such as s3://BUCKET/PREFIX/cairn-shard0-0, or "none".
   archives: []
@@ -72,7 +73,7 @@ restore:
   giveUpSlots: ""
   # The time to restore, such as "2026-12-19 14:03:22 UTC". Empty for the end of each archive.
   until: ""
-  # Like backup.secretName, which is the default.
+  # Like backup.secretName, which is the default. In the mode standalone, it must be able to read backup.url too.
   secretName: ""
   # Whether to restore backups that are not encrypted, although backup.keySecretName is set.
   allowPlain: false

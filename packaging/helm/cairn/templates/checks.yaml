@@ -30,6 +30,9 @@
 {{- if and .Release.IsInstall $archives (ne (len $archives) (int .Values.shards)) }}
 {{- fail (printf "restore.archives needs one entry for each of the %d shards: an archive, or none for a shard that starts without data" (int .Values.shards)) }}
 {{- end }}
+{{- if and (eq .Values.mode "standalone") (without $archives "none") (not .Values.backup.url) }}
+{{- fail "restore.archives in the mode standalone needs backup.url, by which a pod with a replaced volume knows that the backup is outdated" }}
+{{- end }}
 {{- if and .Values.backup.seedReplicas (not .Values.backup.url) }}
 {{- fail "backup.seedReplicas needs backup.url" }}
 {{- end }}

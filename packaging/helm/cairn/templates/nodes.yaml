@@ -69,6 +69,8 @@ spec:
             - --node={{ $host }}:{{ .Values.ports.client }}
             - --timeout=0
             {{- include "cairn.toolOptions" . | nindent 12 }}
+            {{- else }}
+            - {{ printf "--own-archive=%s/$(POD_NAME)" (trimSuffix "/" .Values.backup.url) | quote }}
             {{- end }}
       {{- end }}
       {{- if $seeds }}

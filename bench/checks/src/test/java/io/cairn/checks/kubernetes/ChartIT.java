@@ -465,6 +465,12 @@ class ChartIT {
             refuses(release, "at least 2 * minReplicasToAck + 1", "auth.enabled=false", "minReplicasToAck=2");
             refuses(release, "one entry for each", "auth.enabled=false", "shards=2", "restore.archives[0]=none");
             refuses(release, "needs backup.url", "auth.enabled=false", "backup.seedReplicas=true");
+            refuses(
+                    release,
+                    "backup is outdated",
+                    "auth.enabled=false",
+                    "mode=standalone",
+                    "restore.archives[0]=s3://a/b");
             refuses(release, "use tls.metrics", "auth.enabled=false", "config=tls-metrics yes");
             refuses(release, "use javaOptions", "auth.enabled=false", "extraEnv[0].name=CAIRN_JAVA_OPTS");
 

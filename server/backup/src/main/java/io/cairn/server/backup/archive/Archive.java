@@ -116,6 +116,11 @@ public final class Archive {
         return new Archive(storage, keys, mark.equals(ENCRYPTED_MARK_TEXT));
     }
 
+    /** Returns whether a storage holds an archive. */
+    public static boolean exists(Storage storage) throws IOException {
+        return mark(storage) != null;
+    }
+
     /** Opens an archive, or creates one at a location that is empty apart from hidden files. */
     public static Archive make(String location) throws IOException {
         return make(Locations.ofTool(location));

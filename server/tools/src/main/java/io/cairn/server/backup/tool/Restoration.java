@@ -7,9 +7,11 @@ import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.archive.Catalog;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
 import io.cairn.server.backup.restore.Expiring;
+import io.cairn.server.backup.restore.LoggedUnits;
 import io.cairn.server.backup.restore.Restorer;
 import io.cairn.server.backup.restore.Target;
 import io.cairn.server.config.EngineSettings;
@@ -96,6 +98,18 @@ final class Restoration {
         }
     }
 
+    /** Returns whether the archive has a later timeline than that of the recovery target. */
+    boolean hasLaterTimeline(Console console, Clock clock) throws IOException {
+        Archive opened = open(location());
+        int timeline = LoggedUnits.around(opened, target.target(console, clock), 0, clock)
+                .timeline();
+        return timeline != 0 && timeline < Catalog.read(opened).timelines().size();
+    }
+
+    private Archive open(String location) throws IOException {
+        return archive.keys().open(location, BackupService.keyFile(data.of(directory)));
+    }
+
     void discardUnfinished() throws IOException {
         DirectoryRestore.discardUnfinished(new EngineSettings(data.of(directory)).options());
     }
@@ -105,8 +119,7 @@ final class Restoration {
         Target wanted = target.target(console, clock);
         Restorer.Result result;
         try (ProgressDisplay progress = new ProgressDisplay(console)) {
-            Archive opened = archive.keys().open(location, BackupService.keyFile(data.of(directory)));
-            Restorer restorer = new Restorer(opened, clock, progress, steps)
+            Restorer restorer = new Restorer(open(location), clock, progress, steps)
                     .withSettings(!omitsSettings)
                     .withDivergence(allowsDivergence)
                     .withRenamedCommands(data.of(directory).renamedCommands());

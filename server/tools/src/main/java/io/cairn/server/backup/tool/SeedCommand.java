@@ -5,15 +5,20 @@ import io.cairn.engine.offline.DirectoryInUseException;
 import io.cairn.engine.offline.DirectoryRestore;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.time.Clock;
+import io.cairn.server.backup.archive.Archive;
+import io.cairn.server.backup.storage.Locations;
+import io.cairn.server.backup.storage.Storage;
 import io.cairn.server.join.Peers;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
+import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** The subcommand {@code cairn backup seed}. */
 @Command(
@@ -33,6 +38,9 @@ import picocli.CommandLine.Mixin;
                     + " first label of that primary's host name. It waits for nobody. If the restore fails, it"
                     + " empties DIR again and succeeds, so that the node starts with a full resync.",
             "",
+            "A node without peers needs --own-archive, without which it would restore the same backup again whenever its"
+                    + " volume is replaced.",
+            "",
             "See docs/operate/kubernetes.md."
         },
         sortOptions = false)
@@ -47,6 +55,13 @@ final class SeedCommand implements Callable<Integer> {
 
     @Mixin
     private Peers peers = new Peers();
+
+    @Option(
+            names = "--own-archive",
+            paramLabel = "LOCATION",
+            description =
+                    "The archive-dir of the node. Fail instead of restoring if it shows that the node has had later data")
+    private @Nullable String ownArchive;
 
     SeedCommand(Console console, Clock clock, StepObserver steps) {
         this.console = console;
@@ -65,6 +80,7 @@ final class SeedCommand implements Callable<Integer> {
         } else {
             objection = peers.objection(console);
             if (objection == null) {
+                requireNoLaterData();
                 restoration.run(restoration.location(), console, clock, steps, false);
             }
         }
@@ -72,6 +88,22 @@ final class SeedCommand implements Callable<Integer> {
             console.line("not restoring: %s", objection);
         }
         return 0;
+    }
+
+    /** A restored server starts an archive of its own, or a new timeline if it claims the one from which it was restored. */
+    private void requireNoLaterData() throws IOException {
+        if (ownArchive == null) {
+            return;
+        }
+        Storage own = Locations.ofTool(ownArchive);
+        boolean hasLaterData = own.isSameAs(Locations.ofTool(restoration.location()))
+                ? restoration.hasLaterTimeline(console, clock)
+                : Archive.exists(own);
+        if (hasLaterData) {
+            throw new ToolException(
+                    "the backup is outdated, because this node has since archived its data in " + ownArchive,
+                    "restore the end of that archive instead, or give the node a new archive to discard that data");
+        }
     }
 
     /** Other files than those of a server fail the restore, or the server would start without the backup. */
