@@ -20,6 +20,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -226,17 +227,51 @@ public final class Waiters {
      * @return the action that releases them, again while no batch is in progress; their keys must then be offered again
      */
     public Runnable holdConsumers() {
-        List<Waiter> held = byKey.values().stream()
-                .flatMap(queue -> queue.values().stream())
-                .distinct()
-                .filter(waiter -> waiter.command().is(Flag.WRITE)
+        return hold(waiter -> waiter.command().is(Flag.WRITE));
+    }
+
+    private Runnable hold(Predicate<Waiter> isHeld) {
+        List<Waiter> held = all().stream()
+                .filter(waiter -> isHeld.test(waiter)
                         && waiter.claim(waiter.waiting().keys().get(0)))
                 .toList();
         return () -> held.forEach(Waiter::release);
     }
 
-    /** Unblocks and disconnects all blocked clients when the node becomes a replica. No batch may be in progress. */
-    public void roleChanged() {
-        byKey.values().forEach(queue -> queue.values().forEach(waiter -> waiter.dismiss(ROLE_CHANGED)));
+    private List<Waiter> all() {
+        return byKey.values().stream()
+                .flatMap(queue -> queue.values().stream())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Unblocks the clients when the node gets a primary. Those that follow redirects keep their connections, and continue
+     * to wait if they read after READONLY. The others are disconnected. No batch may be in progress.
+     *
+     * @param redirect the error that names the primary, or null if no client can be redirected
+     */
+    public void roleChanged(@Nullable String redirect) {
+        for (Waiter waiter : all()) {
+            if (redirect == null || !waiter.session().followsRedirects()) {
+                waiter.dismiss(ROLE_CHANGED);
+            } else if (waiter.command().is(Flag.WRITE)
+                    || !waiter.session().slots().isReadOnly()) {
+                waiter.refuse(Reply.error(redirect));
+            }
+        }
+    }
+
+    /**
+     * Like {@link #roleChanged}, while the new primary may still refuse to take over. It would send redirected clients back,
+     * so they are held.
+     *
+     * @return the action that releases them, as for {@link #holdConsumers}
+     */
+    public Runnable roleMayChange() {
+        all().stream()
+                .filter(waiter -> !waiter.session().followsRedirects())
+                .forEach(waiter -> waiter.dismiss(ROLE_CHANGED));
+        return hold(waiter -> waiter.session().followsRedirects());
     }
 }

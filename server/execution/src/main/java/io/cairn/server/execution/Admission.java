@@ -133,10 +133,9 @@ public final class Admission {
         if (!session.followsRedirects()) {
             return null;
         }
-        boolean usesData = entry.is(Flag.WRITE)
-                || entry.is(Flag.READONLY)
-                || (entry == exec && session.transaction().writes());
-        return usesData ? policy.redirect() : null;
+        boolean needsPrimary = transactions.any(session, entry, Flag.WRITE)
+                || (!session.slots().isReadOnly() && transactions.any(session, entry, Flag.READONLY));
+        return needsPrimary ? policy.redirect() : null;
     }
 
     /** A redirection may depend on whether a key exists. */

@@ -30,6 +30,11 @@ public interface Policy {
         return null;
     }
 
+    /** Like {@link #redirect()}, but null for a client that does not follow redirects. */
+    default @Nullable String redirect(Session session) {
+        return session.followsRedirects() ? redirect() : null;
+    }
+
     /** Returns the {@code MASTERDOWN} error if only commands flagged {@code STALE} may run, otherwise null. */
     @Nullable
     String refusesStale();

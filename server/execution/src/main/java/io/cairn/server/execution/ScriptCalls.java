@@ -230,6 +230,10 @@ public final class ScriptCalls implements ScriptedCommands {
             return "ERR Can not run script on cluster, 'no-cluster' flag is set.";
         }
         boolean writes = !flags.has(ScriptFlags.Flag.NO_WRITES);
+        String redirect = writes ? policy.redirect(session) : null;
+        if (redirect != null) {
+            return redirect;
+        }
         String full = writes && !flags.has(ScriptFlags.Flag.ALLOW_OOM) ? policy.refusesGrowth() : null;
         if (full != null) {
             return full;

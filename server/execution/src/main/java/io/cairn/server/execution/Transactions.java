@@ -122,6 +122,12 @@ public final class Transactions {
         return policy.router();
     }
 
+    /** Returns the {@code REDIRECT} error for a write, or null. */
+    @Nullable
+    String redirect(Session session) {
+        return policy.redirect(session);
+    }
+
     /** Returns the reply to a redirected request. EXEC ends the transaction; any other command aborts it. */
     Reply redirected(Session session, boolean isExec, String reason) {
         if (isExec) {

@@ -403,12 +403,9 @@ public final class Worker implements Committer {
     private @Nullable Reply refusal(Session session, CommandTable.Entry entry, byte[][] args) {
         ClusterRouting router = transactions.router();
         if (router != null) {
-            boolean isExec = requirements.isExec(entry);
-            String elsewhere = router.refusesToRun(batch, session, entry, args, isExec);
+            String elsewhere = router.refusesToRun(batch, session, entry, args, requirements.isExec(entry));
             if (elsewhere != null) {
-                refused(entry);
-                counters.error(elsewhere);
-                return transactions.redirected(session, isExec, elsewhere);
+                return redirected(session, entry, elsewhere);
             }
         }
         // Permissions, the size of the data and replicas may have changed while the command waited.
@@ -426,6 +423,10 @@ public final class Worker implements Committer {
         if (denial != null || transactions.isPrimary()) {
             return denial == null ? null : refuse(session, entry, denial);
         }
+        String primary = requirements.writes(session, entry) ? transactions.redirect(session) : null;
+        if (primary != null) {
+            return redirected(session, entry, primary);
+        }
         String reason = requirements.writes(session, entry)
                 ? READ_ONLY // the node has become a replica since admission
                 : requirements.needsFreshData(session, entry) ? transactions.refusesStale() : null;
@@ -436,6 +437,12 @@ public final class Worker implements Committer {
             reason = NOT_LINEARIZABLE;
         }
         return reason == null ? null : refuse(session, entry, reason);
+    }
+
+    private Reply redirected(Session session, CommandTable.Entry entry, String elsewhere) {
+        refused(entry);
+        counters.error(elsewhere);
+        return transactions.redirected(session, requirements.isExec(entry), elsewhere);
     }
 
     /** A client does not notice that its primary has become a replica, so it must ask for the stale data of one. */

@@ -106,17 +106,20 @@ final class PausedNodesIT {
                 Relay relay = Relay.metered(target.port());
                 RawClient writer = server.connect();
                 RawClient reader = server.connect();
+                RawClient consumer = server.connect();
                 RawClient transaction = server.connect()) {
             replica.succeed("CONFIG", "SET", "replica-announce-port", relay.port());
             replica.succeed("REPLICAOF", "127.0.0.1", server.port());
             awaitInfo(replica, "master_link_status:up");
             awaitInfo(admin, "state=online");
-            List<RawClient> clients = List.of(writer, reader, transaction);
+            List<RawClient> clients = List.of(writer, reader, consumer, transaction);
             for (RawClient client : clients) {
                 client.call("CLIENT", "CAPA", "redirect");
             }
             transaction.call("MULTI");
             transaction.call("SET", "t", "1");
+            consumer.send(RawClient.request("BLPOP", "jobs", "0"));
+            await("the consumer is blocked", () -> server.sessions().stream().anyMatch(Session::isBlocked));
 
             admin.succeed("FAILOVER");
             awaitInfo(admin, "role:slave");
@@ -136,13 +139,15 @@ final class PausedNodesIT {
             if (isAborted) {
                 admin.succeed("FAILOVER", "ABORT");
                 assertEquals("+OK\r\n$-1\r\n*1\r\n+OK\r\n", writer.reply() + reader.reply() + transaction.reply());
+                admin.succeed("RPUSH", "jobs", "a");
+                assertEquals("*2\r\n$4\r\njobs\r\n$1\r\na\r\n", consumer.reply());
             } else {
                 relay.forwardAll();
                 for (RawClient client : clients) {
                     assertEquals("-REDIRECT 127.0.0.1:" + relay.port() + "\r\n", client.reply());
                 }
                 assertEquals("master", field(replica.text("INFO", "replication"), "role"));
-                assertEquals("+PONG\r\n", transaction.call("PING"));
+                assertEquals("+PONG\r\n+PONG\r\n", transaction.call("PING") + consumer.call("PING"));
             }
         }
     }

@@ -79,6 +79,8 @@ public final class ReplicationService implements AutoCloseable {
     private volatile Supplier<Survival.Setup> setup = () -> Survival.Setup.outsideCluster(false);
     private volatile BooleanSupplier isInGroup = () -> false;
     private final Waiters waiters;
+    private volatile boolean isFailingOver;
+    private volatile @Nullable Runnable heldClients; // releases them; written under the exclusive keyspace lock
     private boolean wasInGroup; // as of the last tick
 
     /**
@@ -319,7 +321,7 @@ public final class ReplicationService implements AutoCloseable {
      */
     private void primaryChanged(String host, int ofPort) {
         if (!host.isEmpty()) {
-            waiters.roleChanged();
+            unblockClients();
             peers.add("former primary", host, ofPort);
             new RestoreMark(engine.options().directory()).delete();
         }
@@ -335,12 +337,38 @@ public final class ReplicationService implements AutoCloseable {
         }
     }
 
+    private void unblockClients() {
+        if (isFailingOver && heldClients == null) {
+            heldClients = waiters.roleMayChange();
+        } else {
+            waiters.roleChanged(redirect());
+        }
+    }
+
+    /** In a cluster, blocked clients are redirected by their slots instead. */
+    private @Nullable String redirect() {
+        return configuration.isYes(ClusterDirectives.ENABLED) ? null : RoleRules.redirectTo(replication.link());
+    }
+
+    /** Begins or ends the pause of a FAILOVER. The clients that it has held are redirected, or wait again if it has failed. */
     private void hold(Pause pause, boolean on) {
+        isFailingOver = on;
         if (on) {
             engine.context().exclusively(() -> pause.changesRole(true)); // Waits for writes in progress.
-        } else {
-            pause.changesRole(false);
+            return;
         }
+        Runnable release = heldClients;
+        if (release != null) {
+            engine.context().exclusively(() -> {
+                heldClients = null;
+                if (engine.isReplica()) {
+                    waiters.roleChanged(redirect());
+                }
+                release.run();
+            });
+            engine.context().changes().changedAll();
+        }
+        pause.changesRole(false);
     }
 
     /** Describes the nodes that may have a copy of this node's data, whether or not they are connected. */

@@ -63,7 +63,10 @@ public final class RoleRules {
 
     /** Returns the {@code REDIRECT} error that points to this node's primary, or null on a primary. */
     public @Nullable String redirect() {
-        ReplicaLink link = replication.link();
+        return redirectTo(replication.link());
+    }
+
+    static @Nullable String redirectTo(@Nullable ReplicaLink link) {
         return link == null ? null : "REDIRECT " + link.host() + ":" + link.port();
     }
 

@@ -140,7 +140,7 @@ public final class ClusterCommands {
 
     /**
      * Declares a command that sets a connection flag. As in Valkey 9, READONLY and READWRITE also succeed
-     * outside a cluster, where they matter only with {@code linearizable-reads}.
+     * outside a cluster, where they matter only with {@code linearizable-reads} or CLIENT CAPA REDIRECT.
      */
     private Command.Builder mode(String name, Consumer<Session> change) {
         return Command.of(name, 1, call -> {

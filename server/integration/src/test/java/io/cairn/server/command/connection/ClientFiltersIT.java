@@ -1,6 +1,7 @@
 package io.cairn.server.command.connection;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -120,6 +121,48 @@ final class ClientFiltersIT {
             assertEquals("+PONG\r\n", wire.call("PING"));
             wire.call("REPLICAOF", "NO", "ONE");
             assertEquals("+OK\r\n", wire.call("SET", "a", "1"));
+        }
+    }
+
+    /** The replies are those of Valkey 9.1. */
+    @Test
+    void aDemotedPrimaryRedirectsClientsInEveryState() throws IOException {
+        try (RunningServer server = RunningServer.start("--engine", "memory");
+                RunningServer successor = RunningServer.start("--engine", "memory");
+                RawClient admin = server.connect();
+                RawClient plain = server.connect();
+                RawClient consumer = server.connect();
+                RawClient reader = server.connect();
+                RawClient staleReader = server.connect();
+                RawClient transaction = server.connect();
+                RawClient writer = successor.connect()) {
+            for (RawClient client : List.of(consumer, reader, staleReader, transaction)) {
+                client.call("CLIENT", "CAPA", "redirect");
+            }
+            consumer.call("READONLY");
+            staleReader.call("READONLY");
+            plain.send(RawClient.request("BLPOP", "jobs", "0"));
+            consumer.send(RawClient.request("BLPOP", "jobs", "0"));
+            reader.send(RawClient.request("XREAD", "BLOCK", "0", "STREAMS", "events", "$"));
+            staleReader.send(RawClient.request("XREAD", "BLOCK", "0", "STREAMS", "events", "$"));
+            transaction.call("MULTI");
+            transaction.call("GET", "a");
+            admin.await("clients", "blocked_clients:4");
+
+            writer.call("XADD", "events", "1-1", "in", "snapshot");
+            admin.call("REPLICAOF", "127.0.0.1", "" + successor.port());
+            String redirect = "-REDIRECT 127.0.0.1:" + successor.port() + "\r\n";
+            assertTrue(plain.reply().startsWith("-UNBLOCKED"));
+            assertEquals(redirect, consumer.reply());
+            assertEquals(redirect, reader.reply());
+            assertEquals(redirect, transaction.call("EXEC"));
+
+            admin.await("replication", "master_link_status:up");
+            assertTrue(staleReader.reply().contains("snapshot"));
+            assertEquals("$-1\r\n", staleReader.call("GET", "a"));
+            assertEquals(redirect, staleReader.call("SET", "a", "1"));
+            assertEquals(redirect, reader.call("EVAL", "#!lua\nreturn 1", "0"));
+            assertEquals(":1\r\n", reader.call("EVAL", "#!lua flags=no-writes\nreturn 1", "0"));
         }
     }
 }
