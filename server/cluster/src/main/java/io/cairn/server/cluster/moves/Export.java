@@ -178,7 +178,7 @@ final class Export implements Runnable {
         }
         knowsProducers = link.knows("XIDMPRECORD");
         knowsNack = link.knows("XNACK");
-        isCairn = link.knows("RENAME-ASKING");
+        isCairn = knowsNack && link.knows("RENAME-ASKING");
         go(State.READING_ESTABLISH_RESPONSE);
         List<String> words = new ArrayList<>(List.of("CLUSTER", "SYNCSLOTS", "ESTABLISH"));
         words.addAll(List.of("SOURCE", move.source(), "NAME", move.name(), "SLOTSRANGE"));
