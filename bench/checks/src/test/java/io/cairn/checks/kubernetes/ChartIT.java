@@ -4,6 +4,7 @@ import static io.cairn.checks.kubernetes.ApiServer.objects;
 import static io.cairn.checks.kubernetes.ApiServer.text;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -321,6 +322,24 @@ class ChartIT {
                 deletePrimaryVolume(release, writer);
             }
             assertEquals("value", Endpoint.format(writer.call(writer.primary(), "GET", RESTORED_KEY)));
+        }
+    }
+
+    @Test
+    @Tag("full")
+    void aRestoredStandalonePodDoesNotRestoreAgainOntoAnEmptiedVolume() throws Exception {
+        try (S3Server s3 = new S3Server(Files.createDirectory(directory.resolve("s3")));
+                Release release = new Release(api, "outdated", directory)) {
+            Pod pod;
+            try (Application writer = restore(release, s3, "mode=standalone")) {
+                pod = writer.primary();
+                Await.await("an archive", () -> writer.call(pod, "BACKUP", "FLUSH") instanceof Long);
+            }
+            release.kill(pod.name);
+            release.deleteVolume(pod.name);
+            String failure = assertThrows(AssertionError.class, release::startAndStopPods)
+                    .getMessage();
+            assertTrue(failure.contains("the backup is outdated"), failure);
         }
     }
 
