@@ -138,8 +138,7 @@ final class EveryContentIT {
 
     private Path export(Path directory) throws IOException {
         Path dump = path(directory.getFileName() + ".rdb");
-        Path config = Files.writeString(path("export.conf"), "rdb-search-indexes yes");
-        cairn("backup", "export", directory, "--dump", dump, "--config", config);
+        cairn("backup", "export", directory, "--dump", dump);
         return dump;
     }
 

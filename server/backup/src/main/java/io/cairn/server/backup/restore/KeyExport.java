@@ -14,7 +14,6 @@ import io.cairn.engine.types.Libraries;
 import io.cairn.engine.types.ValueReadAhead;
 import io.cairn.server.command.keys.Payload;
 import io.cairn.server.config.Configuration;
-import io.cairn.server.config.Directives;
 import io.cairn.server.persistence.DumpFile;
 import io.cairn.snapshot.CheckpointKeys;
 import io.cairn.snapshot.rdb.RdbOrigin;
@@ -105,9 +104,8 @@ public final class KeyExport {
         if (!request.isRdb() && Libraries.exist(checkpoint.rows())) {
             output.note("function libraries were not exported; --dump includes them");
         }
-        if ((!request.isRdb() || !configuration.isYes(Directives.RDB_SEARCH_INDEXES))
-                && !checkpoint.indexes().isEmpty()) {
-            output.note("search indexes were not exported; --dump includes them with rdb-search-indexes yes");
+        if (!request.isRdb() && !checkpoint.indexes().isEmpty()) {
+            output.note("search indexes were not exported; --dump includes them");
         }
     }
 
