@@ -1,8 +1,10 @@
 package io.cairn.server.backup.storage;
 
-import io.cairn.platform.time.Clock;
+import io.cairn.platform.time.Stopwatch;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import software.amazon.awssdk.core.exception.SdkException;
@@ -32,19 +34,19 @@ final class ReadRetries {
     }
 
     private final long maxMillis;
-    private final Clock clock;
+    private final LongSupplier monotonicMillis;
     private final Pause pause;
     private volatile boolean hasAnswered;
 
     /** @param maxMillis how long after its first failure a read is still repeated; 0 for never */
-    ReadRetries(long maxMillis, Clock clock, Pause pause) {
+    ReadRetries(long maxMillis, LongSupplier monotonicMillis, Pause pause) {
         this.maxMillis = maxMillis;
-        this.clock = clock;
+        this.monotonicMillis = monotonicMillis;
         this.pause = pause;
     }
 
     ReadRetries(long maxMillis) {
-        this(maxMillis, Clock.SYSTEM, Thread::sleep);
+        this(maxMillis, () -> TimeUnit.NANOSECONDS.toMillis(Stopwatch.nanos()), Thread::sleep);
     }
 
     /** Returns the result of a request, or throws its last {@link SdkException}. */
@@ -56,8 +58,8 @@ final class ReadRetries {
                 hasAnswered = true;
                 return result;
             } catch (SdkException e) {
-                failedMillis = pauseMillis == 0 ? clock.monotonicMillis() : failedMillis;
-                if (!mayPass(e) || clock.monotonicMillis() - failedMillis >= maxMillis) {
+                failedMillis = pauseMillis == 0 ? monotonicMillis.getAsLong() : failedMillis;
+                if (!mayPass(e) || monotonicMillis.getAsLong() - failedMillis >= maxMillis) {
                     throw e;
                 }
             }

@@ -73,7 +73,9 @@ public interface Storage {
      * it has, because a request that is repeated finds its own file. The default is not atomic.
      */
     default void putIfAbsent(String text, String name) throws IOException {
-        if (!new ArchiveFile(this, name).exists()) {
+        try {
+            size(name);
+        } catch (NoSuchFileException absent) {
             put(text, name);
         }
     }

@@ -28,7 +28,8 @@ final class OutagesIT {
     }
 
     private Storage storage(MockService service) throws IOException {
-        ReadRetries retries = new ReadRetries(ReadRetries.TOOL_MILLIS, clock, millis -> clock.advance(20_000));
+        ReadRetries retries =
+                new ReadRetries(ReadRetries.TOOL_MILLIS, clock::monotonicMillis, millis -> clock.advance(20_000));
         return new S3Storage(S3Location.parse(service.url() + "/bucket"), TransferTimeout.NONE, retries);
     }
 
