@@ -196,10 +196,13 @@ static long destroy(aio_context_t context) {
     return result;
 }
 
-/* A direct pread64 or openat goes to the function of that name, which the library may have replaced. */
 /* If it points to a value other than 0, the kernel seems to lack AIO. */
 static volatile int *refuses_aio;
 
+/* If it points to a value other than 0, io_submit sleeps for each read, as it does for a miss in the page cache. */
+static volatile int *submit_blocks;
+
+/* A direct pread64 or openat goes to the function of that name, which the library may have replaced. */
 long syscall(long number, ...) {
     long a[6];
     va_list rest;
@@ -210,6 +213,7 @@ long syscall(long number, ...) {
         errno = ENOSYS;
         return -1;
     }
+    for (long i = 0; number == SYS_io_submit && submit_blocks && *submit_blocks && i < a[1]; i++) usleep(1000);
     switch (number) {
         case SYS_io_submit: return submit(a[0], a[1], (struct iocb **) a[2]);
         case SYS_io_getevents: return get_events(a[0], a[1], a[2], (struct io_event *) a[3], (struct timespec *) a[4]);

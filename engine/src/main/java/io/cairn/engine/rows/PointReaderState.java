@@ -18,6 +18,8 @@ public enum PointReaderState {
     UNSUPPORTED_PLATFORM,
     /** The file system has no direct I/O. */
     NO_DIRECT_IO,
+    /** The file system accepts direct reads, but serves them one at a time through the page cache. */
+    SYNCHRONOUS_READS,
     /** A native library cannot be loaded. */
     NO_LIBRARY,
     /** The kernel lacks AIO, forbids it or has reached {@code fs.aio-max-nr}. */

@@ -1,6 +1,8 @@
 package io.cairn.engine.rows.aio;
 
+import io.cairn.platform.threads.Threads;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.BitSet;
@@ -27,11 +29,17 @@ public final class ReadQueue<T> implements AutoCloseable {
     /** The memory that a queue takes at most. */
     public static final int BYTES = Pages.HUGE_BYTES;
 
-    private static final int SECTOR_BYTES = 512;
-    private static final int PAGE_BYTES = 4096;
+    /** The smallest alignment that a queue uses. */
+    public static final int SECTOR_BYTES = 512;
+
+    /** The largest alignment that a queue uses. */
+    public static final int PAGE_BYTES = 4096;
 
     private static final int EINVAL = 22;
+    private static final int SCHED_OTHER = 0;
     private static final int SCHED_BATCH = 3;
+    private static final int RUSAGE_THREAD = 1;
+    private static final int VOLUNTARY_SWITCHES_AT = 128; // in struct rusage
 
     /** A read takes consecutive units of the buffer, and is identified by the first. Most need only one. */
     private static final int UNIT_BYTES = 8 << 10;
@@ -57,6 +65,7 @@ public final class ReadQueue<T> implements AutoCloseable {
     private static final int NO_TIME = EVENTS + MAX_READS * EVENT_BYTES;
     private static final int ONE = NO_TIME + 2 * Long.BYTES;
     private static final int OUTPUT = ONE + Long.BYTES;
+    private static final int USAGE = OUTPUT + Long.BYTES;
 
     /** Receives the reads that have ended. It may neither throw nor submit reads. */
     @FunctionalInterface
@@ -104,10 +113,26 @@ public final class ReadQueue<T> implements AutoCloseable {
 
     /**
      * Keeps the calling thread from preempting the thread that wakes it. Without a free CPU, that one then queues further
-     * reads first. The thread keeps its share of the CPUs, and nothing changes if the kernel refuses.
+     * reads first. The thread keeps its share of the CPUs, and nothing changes if the kernel refuses or the
+     * process has another policy than the default. Threads that this one starts return to the default.
      */
-    public void deferWakeups() {
-        SystemCall.SCHED_SETSCHEDULER.call(0, SCHED_BATCH, address + NO_TIME, 0, 0); // the priority is 0 too
+    public static void deferWakeups() {
+        if (SystemCall.SCHED_GETSCHEDULER.call(0, 0, 0, 0, 0) == SCHED_OTHER && schedule(SCHED_BATCH)) {
+            Threads.beginChildrenWith(() -> schedule(SCHED_OTHER));
+        }
+    }
+
+    private static boolean schedule(int policy) {
+        try (Arena arena = Arena.ofConfined()) {
+            long priorityZero = arena.allocate(Long.BYTES).address();
+            return SystemCall.SCHED_SETSCHEDULER.call(0, policy, priorityZero, 0, 0) == 0;
+        }
+    }
+
+    /** How often the calling thread has blocked so far. Being preempted does not count. */
+    public long sleeps() {
+        SystemCall.GETRUSAGE.call(RUSAGE_THREAD, address + USAGE, 0, 0, 0);
+        return buffer.getLong(USAGE + VOLUNTARY_SWITCHES_AT);
     }
 
     /** The memory that receives the bytes. */

@@ -27,19 +27,22 @@ enum SystemCall {
     MMAP(9, 222),
     MUNMAP(11, 215),
     MADVISE(28, 233),
+    GETRUSAGE(98, 165),
     SCHED_SETSCHEDULER(144, 119),
+    SCHED_GETSCHEDULER(145, 120),
     IO_SETUP(206, 0),
     IO_DESTROY(207, 1),
     IO_GETEVENTS(208, 4),
     IO_SUBMIT(209, 2),
     OPENAT(257, 56),
-    EVENTFD2(290, 19);
+    EVENTFD2(290, 19),
+    STATX(332, 291);
 
     static final boolean IS_ARM = "aarch64".equals(System.getProperty("os.arch"));
     static final int O_CLOEXEC = 0x80000;
 
     /** Elsewhere, the same numbers mean other calls. */
-    private static final boolean ARE_KNOWN =
+    static final boolean ARE_KNOWN =
             "Linux".equals(System.getProperty("os.name")) && (IS_ARM || "amd64".equals(System.getProperty("os.arch")));
 
     private static final StructLayout STATE = Linker.Option.captureStateLayout();

@@ -10,12 +10,9 @@ import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.CFunction;
 import io.cairn.platform.Switch;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +42,6 @@ final class PointReader implements AutoCloseable {
 
     private static final int MAX_THREADS = 32;
 
-    /** Other file systems may serve a read of single sectors from the page cache, and so synchronously. */
-    private static final Set<String> READING_SECTORS = Set.of("ext4", "xfs");
-
     private final RocksDatabase database;
     private final PointCounts counts;
     private final LiveTables tables;
@@ -57,10 +51,15 @@ final class PointReader implements AutoCloseable {
     private final BlockCache cache;
     private final FreedMemory freed;
     private final MemoryPool.Lease lease;
+    private final BlockingSubmissions submissions = new BlockingSubmissions();
     private final List<PointThread> threads = new ArrayList<>(); // unchanged after the constructor
 
-    /** Starts the threads. It has no view of the files until the first {@link #review}. */
-    PointReader(RocksDatabase database, Path directory, PointCounts counts) throws IOException {
+    /**
+     * Starts the threads. It has no view of the files until the first {@link #review}.
+     *
+     * @param readsSectors whether the file system can read single sectors directly
+     */
+    PointReader(RocksDatabase database, boolean readsSectors, PointCounts counts) throws IOException {
         RocksOptions options = database.tuning().options();
         this.database = database;
         this.counts = counts;
@@ -68,8 +67,6 @@ final class PointReader implements AutoCloseable {
         this.lent = new LentResources(database);
         this.files = new OpenTables((int) Math.min(lent.openFiles(), Switch.POINT_OPEN_FILES.value()));
         this.budget = new BlockBudget(options.blockCacheBytes(), options.maxBlockCacheBytes());
-        boolean readsSectors =
-                READING_SECTORS.contains(Files.getFileStore(directory).type());
         this.freed = new FreedMemory(options.pool(), CFunction.PROCESS);
         this.cache = new BlockCache(budget.maxBytes());
         // The row cache takes no longer row, and a block ends with the row that exceeds its size.
@@ -78,8 +75,8 @@ final class PointReader implements AutoCloseable {
         // The number of background jobs follows the CPUs that the memory budget can afford.
         int cpus = Math.min(Runtime.getRuntime().availableProcessors(), options.backgroundJobs());
         int count = (int) Math.min(MAX_THREADS, Math.ceil(cpus * THREADS_PER_CPU));
-        PointThread.Shared shared =
-                new PointThread.Shared(cache, files, database.reads(), counts, maxRowsBytes, readsSectors, count);
+        PointThread.Shared shared = new PointThread.Shared(
+                cache, files, database.reads(), counts, submissions, maxRowsBytes, readsSectors, count);
         BlockCache blocks = cache;
         this.lease = options.pool().count(() -> blocks.bytes() + (long) count * ReadQueue.BYTES);
         try {
@@ -111,6 +108,11 @@ final class PointReader implements AutoCloseable {
     /** Must be called after RocksDB has received a memtable, and before its rows leave the write buffer. */
     void flushed() {
         tables.refresh();
+    }
+
+    /** Whether its reads have turned out not to be asynchronous. */
+    boolean isSynchronous() {
+        return submissions.prevail();
     }
 
     boolean hasFailed() {

@@ -2,14 +2,17 @@ package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.budget.MachineMemory;
 import io.cairn.engine.rows.PointReaderState;
+import io.cairn.engine.rows.aio.ReadQueue;
 import io.cairn.engine.rows.rocks.DirectReads;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.Switch;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,6 +37,12 @@ final class PointReaderKeeper {
 
     /** The number of reviews after which a failed start is repeated. */
     private static final int RETRY_REVIEWS = 60;
+
+    /** The same after synchronous reads, because finding them again slows the clients for some seconds. */
+    private static final int SYNCHRONOUS_RETRY_REVIEWS = 3600;
+
+    /** Other file systems may serve a read of single sectors from the page cache, and so synchronously. */
+    private static final Set<String> READING_SECTORS = Set.of("ext4", "xfs");
 
     private final RocksDatabase database;
     private final Path directory;
@@ -78,10 +87,15 @@ final class PointReaderKeeper {
         }
         PointReader reader = running;
         boolean isNeeded = readsDirectly || storeBytes > memoryBytes() / (reader == null ? 1 : STOP_PART);
-        if (reader != null && (!isNeeded || reader.hasFailed())) {
+        boolean isSynchronous = reader != null && reader.isSynchronous();
+        if (reader != null && (!isNeeded || isSynchronous || reader.hasFailed())) {
             stop();
             reader.giveBack();
             reader = null;
+        }
+        if (isSynchronous) {
+            unavailable(PointReaderState.SYNCHRONOUS_READS, "the file system serves direct reads from the page cache");
+            reviewsUntilRetry = SYNCHRONOUS_RETRY_REVIEWS;
         }
         if (!isNeeded) {
             state = PointReaderState.STORE_FITS_MEMORY;
@@ -100,11 +114,16 @@ final class PointReaderKeeper {
 
     /** A flush that has not found the reader here has ended before the reader lists the files. */
     private @Nullable PointReader start() {
-        if (!DirectReads.areSupported(directory)) {
-            return unavailable(PointReaderState.NO_DIRECT_IO, "the file system does not support direct I/O");
-        }
         try {
-            running = new PointReader(database, directory, counts);
+            OptionalInt alignment = DirectReads.alignment(directory);
+            if (!DirectReads.areSupported(directory)
+                    || !DirectReads.suitsLookups(alignment.orElse(ReadQueue.PAGE_BYTES))) {
+                return unavailable(PointReaderState.NO_DIRECT_IO, "the file system does not support direct I/O");
+            }
+            boolean readsSectors = alignment.isPresent()
+                    ? alignment.getAsInt() <= ReadQueue.SECTOR_BYTES
+                    : READING_SECTORS.contains(Files.getFileStore(directory).type());
+            running = new PointReader(database, readsSectors, counts);
             LOG.info("cold keys are now read in batches");
             return running;
         } catch (IOException e) {

@@ -41,6 +41,9 @@ final class PointThread {
     /** The reads of a round are submitted after this many lookups, even if more batches keep arriving. */
     private static final int MAX_STEPS = 256;
 
+    /** The distance of the samples for {@link BlockingSubmissions}, each of which costs two system calls. */
+    private static final long SAMPLE_NANOS = 2_000_000;
+
     /**
      * What the threads of a reader have in common.
      *
@@ -51,6 +54,7 @@ final class PointThread {
             OpenTables files,
             DiskReads diskReads,
             PointCounts counts,
+            BlockingSubmissions submissions,
             int maxRowsBytes,
             boolean readsSectors,
             int threads) {}
@@ -89,6 +93,7 @@ final class PointThread {
     private @Nullable Read lastAdded;
     private boolean isFull;
     private long nowNanos;
+    private long sampledNanos = Stopwatch.nanos();
     private int hits;
 
     @SuppressWarnings("NullAway") // the queue and the thread only store the reference
@@ -132,7 +137,7 @@ final class PointThread {
 
     private void run() {
         try {
-            queue.deferWakeups();
+            ReadQueue.deferWakeups();
             while (!isStopped) {
                 round();
             }
@@ -163,9 +168,16 @@ final class PointThread {
         }
         shared.counts.blockHits.add(hits);
         hits = 0;
+        Read sampled = nowNanos - sampledNanos >= SAMPLE_NANOS ? lastAdded : null;
+        long sleptBefore = sampled == null ? 0 : queue.sleeps();
         submit();
+        long slept = sampled == null ? 0 : queue.sleeps() - sleptBefore;
         nowNanos = Stopwatch.nanos();
         boolean hasArrived = queue.reap();
+        if (sampled != null) {
+            shared.submissions.sample(slept, !inFlight.containsKey(sampled.address));
+            sampledNanos = nowNanos;
+        }
         measured.pendingAt(nowNanos);
         if (!hasArrived) {
             sleep();

@@ -1,12 +1,15 @@
 package io.cairn.engine.rows.rocks;
 
 import io.cairn.engine.budget.OpenFiles;
+import io.cairn.engine.rows.aio.DirectFile;
+import io.cairn.engine.rows.aio.ReadQueue;
 import io.cairn.platform.files.LocalFiles;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.OptionalInt;
 
 /**
  * Whether reads use direct I/O, which bypasses the operating system's page cache.
@@ -42,18 +45,50 @@ public enum DirectReads {
     public static boolean areSupported(Path directory) {
         Path current = directory.resolve("CURRENT");
         if (Files.exists(current)) {
-            return LocalFiles.allowsDirectReads(current);
+            return areSupportedFor(current);
         }
         Path probe = directory.resolve("direct-io-probe");
         try {
             try {
-                return LocalFiles.allowsDirectReads(Files.write(probe, new byte[1]));
+                return areSupportedFor(Files.write(probe, new byte[1]));
             } finally {
                 Files.deleteIfExists(probe);
             }
         } catch (IOException e) {
             return false; // opening the store reports the problem
         }
+    }
+
+    /** The block size is only an upper bound of the alignment. Asking Linux for the exact one links native code. */
+    private static boolean areSupportedFor(Path file) {
+        try {
+            return LocalFiles.allowsDirectReads(file)
+                    && (suitsLookups(Files.getFileStore(file).getBlockSize())
+                            || suitsLookups(DirectFile.alignment(file).orElse(0)));
+        } catch (IOException e) {
+            return false; // opening the store reports the problem
+        }
+    }
+
+    /** Whether direct reads with an alignment exist, and are not much longer than the block of a lookup. */
+    public static boolean suitsLookups(long alignment) {
+        return alignment > 0 && alignment <= ReadQueue.PAGE_BYTES;
+    }
+
+    /**
+     * The {@linkplain DirectFile#alignment alignment} of a store's SST files. Its small files do not count, because ext4 can
+     * store them in their inodes, where it has no direct I/O.
+     */
+    public static OptionalInt alignment(Path directory) throws IOException {
+        try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.sst")) {
+            for (Path file : files) {
+                OptionalInt alignment = DirectFile.alignment(file);
+                if (alignment.isPresent() || Files.exists(file)) { // A compaction may have deleted it.
+                    return alignment;
+                }
+            }
+        }
+        return OptionalInt.empty();
     }
 
     /**

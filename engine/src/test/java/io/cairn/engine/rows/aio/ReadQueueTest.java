@@ -5,15 +5,21 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.cairn.platform.threads.ElasticPool;
+import io.cairn.platform.threads.Threads;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,6 +151,48 @@ final class ReadQueueTest {
         assertEquals(1, succeeded.size());
         IOException missing = assertThrows(IOException.class, () -> DirectFile.open(path));
         assertEquals("openat has failed with errno 2", missing.getMessage());
+    }
+
+    /** Field 41 of a thread's stat file, whose second field can have spaces. */
+    private static String policy() {
+        try {
+            String stat = Files.readString(Path.of("/proc/thread-self/stat"));
+            return stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1)[41 - 3];
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void onlyTheThreadThatDefersItsWakeupsHasTheBatchPolicy() throws IOException {
+        assumeTrue(policy().equals("0"), "the tests do not run under the default policy");
+        List<String> policies = Threads.call("reader", 0, () -> {
+            ReadQueue.deferWakeups();
+            CompletableFuture<String> ofPool = new CompletableFuture<>();
+            try (ElasticPool<Runnable> pool = new ElasticPool<>("pool", 0, () -> Runnable::run)) {
+                pool.add(() -> ofPool.complete(policy()), 1);
+                return List.of(policy(), ofPool.join(), Threads.call("child", 0, ReadQueueTest::policy));
+            }
+        });
+        assertEquals(List.of("3", "0", "0"), policies);
+    }
+
+    @Test
+    void countsTheSleepsOfItsThread() throws InterruptedException {
+        long before = queue.sleeps();
+        for (int i = 0; i < 5; i++) {
+            Thread.sleep(2);
+        }
+        assertTrue(queue.sleeps() > before);
+    }
+
+    @Test
+    void theAlignmentIsThatOfASectorOrABlockIfLinuxTellsIt() {
+        int alignment = DirectFile.alignment(path).orElse(ReadQueue.PAGE_BYTES);
+        assertTrue(
+                alignment == 0 || (alignment >= ReadQueue.SECTOR_BYTES && Integer.bitCount(alignment) == 1),
+                "" + alignment);
+        assertEquals(OptionalInt.empty(), DirectFile.alignment(directory.resolve("missing")));
     }
 
     @Test

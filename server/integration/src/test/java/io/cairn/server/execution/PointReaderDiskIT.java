@@ -88,6 +88,27 @@ final class PointReaderDiskIT {
         }
     }
 
+    @Test
+    void itStopsWhereDirectReadsGoThroughThePageCache() throws Exception {
+        Node node = testbed.add(Program.CAIRN, ColdValues.directives("--rocksdb-direct-reads", "yes"))
+                .withFaultyDisk();
+        node.disk().ignoreDirectIo();
+        try (RespClient client = node.start().connect()) {
+            ColdValues.write(client);
+            flush(node);
+            ColdValues.awaitReader(client);
+            Await.await("the reader stops", () -> {
+                String key = cold.next();
+                assertEquals(ColdValues.value(key), client.text("GET", key));
+                return ColdValues.state(client).equals("synchronous_reads");
+            });
+            long answered = ColdValues.count(client, "answered_keys");
+            String key = cold.next();
+            assertEquals(ColdValues.value(key), client.text("GET", key));
+            assertEquals(answered, ColdValues.count(client, "answered_keys"));
+        }
+    }
+
     /** INFO counts only the mismatches of the current store, whereas the log also has those of the replaced one. */
     @Test
     @Tag("full")

@@ -59,7 +59,8 @@ public final class FaultyDisk {
     private static final int CALL = REFUSES_DIRECT + 3;
     private static final int END_OFFSET = REFUSES_DIRECT + 4;
     private static final int REFUSES_AIO = REFUSES_DIRECT + 5;
-    private static final int PATH_PART = REFUSES_DIRECT + 6;
+    private static final int IGNORES_DIRECT = REFUSES_DIRECT + 6;
+    private static final int PATH_PART = REFUSES_DIRECT + 7;
     private static final int PATH_PART_BYTES = 256;
     private static final int SECTOR_BYTES = 512;
 
@@ -130,6 +131,11 @@ public final class FaultyDisk {
     /** Behaves like a file system without direct I/O. */
     public void refuseDirectIo() throws IOException {
         write(REFUSES_DIRECT, 1);
+    }
+
+    /** Behaves like a file system that accepts direct I/O, but reads through the page cache and so blocks AIO. */
+    public void ignoreDirectIo() throws IOException {
+        write(IGNORES_DIRECT, 1);
     }
 
     /** Behaves like a kernel without AIO. */

@@ -38,6 +38,7 @@ struct file_fault {
     int call;
     int end_offset;        /* if it is not 0, only reads that start below it are affected */
     int refuses_aio;       /* for all files */
+    int ignores_direct;    /* for all files */
     char path_part[256];
 };
 
@@ -58,6 +59,7 @@ __attribute__((constructor)) static void start(void) {
     delays = (int *) mapped + 1;
     fault = (volatile struct file_fault *) (delays + CALLS);
     refuses_aio = &fault->refuses_aio;
+    submit_blocks = &fault->ignores_direct;
     state = mapped;
     unsetenv("LD_PRELOAD"); /* for child processes */
 }
@@ -190,6 +192,7 @@ int open(const char *path, int flags, ...) {
         errno = EINVAL;
         return -1;
     }
+    if (state && fault->ignores_direct) flags &= ~O_DIRECT;
     return openat(AT_FDCWD, boot_id && strcmp(path, "/proc/sys/kernel/random/boot_id") == 0 ? boot_id : path, flags, mode);
 }
 

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,19 +22,22 @@ import org.slf4j.LoggerFactory;
 final class UncachedFile implements OpenFile {
     private static final int MAX_READ_BYTES = 256 << 10;
 
-    /** Direct I/O needs offsets and lengths that are multiples of the block size of the file system. */
-    private static final int ALIGNMENT = 4096;
+    private static final int MIN_ALIGNMENT = 4096;
+
+    /** Java needs direct reads to be aligned to the block size of the file system. This is the largest of ext4 and XFS. */
+    private static final int MAX_ALIGNMENT = 64 << 10;
 
     private static final Logger LOG = LoggerFactory.getLogger(UncachedFile.class);
 
     /** With a heap buffer, Java 25 allocates an aligned native buffer for each read and never frees most of them. */
-    private static final ThreadLocal<ByteBuffer> BLOCKS = ThreadLocal.withInitial(
-            () -> ByteBuffer.allocateDirect(MAX_READ_BYTES + ALIGNMENT).alignedSlice(ALIGNMENT));
+    private static final ThreadLocal<@Nullable ByteBuffer> BLOCKS = new ThreadLocal<>();
 
     private final String name;
     private final FileChannel channel;
+    private final int alignment;
 
-    private UncachedFile(String name, FileChannel channel) {
+    private UncachedFile(String name, FileChannel channel, int alignment) {
+        this.alignment = alignment;
         this.name = name;
         this.channel = channel;
     }
@@ -42,9 +46,11 @@ final class UncachedFile implements OpenFile {
     static OpenFile open(Path file) throws IOException {
         String name = file.getFileName().toString();
         try {
-            if (Platform.CURRENT.hasDirectIo()
-                    && ALIGNMENT % Files.getFileStore(file).getBlockSize() == 0) {
-                return new UncachedFile(name, FileChannel.open(file, StandardOpenOption.READ, directOption()));
+            long blockBytes =
+                    Platform.CURRENT.hasDirectIo() ? Files.getFileStore(file).getBlockSize() : 0;
+            if (blockBytes > 0 && MAX_ALIGNMENT % blockBytes == 0) {
+                FileChannel direct = FileChannel.open(file, StandardOpenOption.READ, directOption());
+                return new UncachedFile(name, direct, (int) Math.max(MIN_ALIGNMENT, blockBytes));
             }
         } catch (IOException | UnsupportedOperationException | ReflectiveOperationException e) {
             LOG.debug("reading through the page cache file={}", file, e); // any other cause fails the next call too
@@ -71,9 +77,9 @@ final class UncachedFile implements OpenFile {
 
     @Override
     public int read(ByteBuffer dst, long position) throws IOException {
-        int skipped = (int) (position % ALIGNMENT);
-        long covering = (skipped + (long) dst.remaining() + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
-        ByteBuffer blocks = BLOCKS.get().clear().limit((int) Math.min(covering, MAX_READ_BYTES));
+        int skipped = (int) (position % alignment);
+        long covering = (skipped + (long) dst.remaining() + alignment - 1) / alignment * alignment;
+        ByteBuffer blocks = blocks().clear().limit((int) Math.min(covering, MAX_READ_BYTES));
         int available = channel.read(blocks, position - skipped) - skipped;
         if (available <= 0) {
             return -1;
@@ -81,6 +87,15 @@ final class UncachedFile implements OpenFile {
         int length = Math.min(available, dst.remaining());
         dst.put(blocks.slice(skipped, length));
         return length;
+    }
+
+    private ByteBuffer blocks() {
+        ByteBuffer blocks = BLOCKS.get();
+        if (blocks == null || blocks.alignmentOffset(0, alignment) != 0) {
+            blocks = ByteBuffer.allocateDirect(MAX_READ_BYTES + alignment).alignedSlice(alignment);
+            BLOCKS.set(blocks);
+        }
+        return blocks;
     }
 
     @Override

@@ -129,6 +129,7 @@ public final class ElasticPool<T> implements AutoCloseable {
     }
 
     private final class PoolThread extends Thread {
+        private final Runnable body = Threads.asChild(this::runTasks);
         private volatile boolean isIdle;
         private @Nullable Consumer<T> runner;
 
@@ -139,6 +140,10 @@ public final class ElasticPool<T> implements AutoCloseable {
 
         @Override
         public void run() {
+            body.run();
+        }
+
+        private void runTasks() {
             while (!closed) {
                 try {
                     if (isIdle) {

@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,16 +26,38 @@ public final class Threads {
 
     private static final long SHUTDOWN_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    private static final ThreadLocal<@Nullable Runnable> CHILDREN_BEGIN_WITH = new ThreadLocal<>();
+
     private Threads() {}
+
+    /**
+     * Has the threads that the calling one creates run an action first. It undoes what they inherit from the operating
+     * system, such as a scheduling policy.
+     */
+    public static void beginChildrenWith(Runnable action) {
+        CHILDREN_BEGIN_WITH.set(action);
+    }
+
+    /** Returns what a thread that the calling one creates must run for a task. */
+    static Runnable asChild(Runnable task) {
+        Runnable first = CHILDREN_BEGIN_WITH.get();
+        if (first == null) {
+            return task;
+        }
+        return () -> {
+            first.run();
+            task.run();
+        };
+    }
 
     /** Returns an unstarted thread, which is a daemon only if the calling thread is one. */
     public static Thread create(String name, Runnable task) {
-        return new Thread(task, name);
+        return new Thread(asChild(task), name);
     }
 
     /** Like {@link #create(String, Runnable)}, with the given stack size. */
     public static Thread create(String name, long stackBytes, Runnable task) {
-        return new Thread(null, task, name, stackBytes);
+        return new Thread(null, asChild(task), name, stackBytes);
     }
 
     /** Returns an unstarted daemon thread. */
