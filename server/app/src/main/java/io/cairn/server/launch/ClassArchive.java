@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A short training run creates it once per jar and JVM. An empty file records a failed attempt, which is repeated
  * after a day. One that was killed or too slow is also repeated by the next start, but only once, because it may have
  * caused the kill, and delays the server. The server starts without an archive if another launcher is creating one, the
- * directory is read-only, or memory is short.
+ * directory is read-only, memory is short, or the JVM {@linkplain JvmOptions#suitsClassArchive would reject it}.
  *
  * <p>The file's name identifies the jar and the JVM, because Java 25 accepts the archive of another jar and then runs
  * its classes (JDK-8377932). Creating an archive deletes the obsolete ones.

@@ -106,6 +106,19 @@ final class CustomOptions {
         return last(List.of("-Xshare:", "-XX:SharedArchiveFile=", "-XX:AOTCache=", "-XX:AOTMode=")) != null;
     }
 
+    /** Whether they select other headers or references for objects than the default ones. */
+    boolean changesObjectLayout() {
+        return isLast("-XX:+UseZGC", "-XX:-UseZGC")
+                || isLast("-XX:+UseCompactObjectHeaders", "-XX:-UseCompactObjectHeaders")
+                || isLast("-XX:-UseCompressedOops", "-XX:+UseCompressedOops")
+                || last(List.of("-XX:ObjectAlignmentInBytes=")) != null;
+    }
+
+    private boolean isLast(String option, String opposite) {
+        Option last = last(List.of(option, opposite));
+        return last != null && last.text().equals(option);
+    }
+
     /** Describes two options with which the JVM would not start, or returns null. */
     @Nullable
     String conflict() {

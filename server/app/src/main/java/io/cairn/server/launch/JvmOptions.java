@@ -13,16 +13,25 @@ import java.util.List;
  * <p><i>Immutable.</i>
  *
  * @param custom the user's options, which suppress defaults that they conflict with
+ * @param hugePages the directory in which Linux describes its transparent huge pages
  */
-record JvmOptions(CustomOptions custom) {
+record JvmOptions(CustomOptions custom, File hugePages) {
     /**
-     * Native memory (write buffer, blocks, row cache) uses huge pages where the system offers them on request, and is
+     * Native memory (write buffer, blocks, row cache) is
      * not returned to the system after each flush. The row cache and Netty allocate 4 MiB at a time, which is mapped
      * separately and does return to the system.
      */
-    private static final String MALLOC_TUNABLES = "glibc.malloc.hugetlb=1"
-            + ":glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
+    private static final String MALLOC_TUNABLES = "glibc.malloc.top_pad=2097152:glibc.malloc.mmap_threshold=4194304"
             + ":glibc.malloc.trim_threshold=268435456";
+
+    /**
+     * The JVM and malloc round their sizes up to whole huge pages. That would break the memory budget with the 512 MiB of
+     * an ARM64 kernel whose pages have 64 KiB.
+     */
+    private static final String USABLE_HUGE_PAGE_BYTES = Integer.toString(2 << 20);
+
+    /** A heap of about 32 GB or more has no compressed references. */
+    private static final long MAX_COMPRESSED_HEAP_BYTES = 31L << 30;
 
     /** Each further arena of malloc can keep 64 MiB of free memory that the others cannot use. */
     private static final long BYTES_PER_ARENA = 1L << 30;
@@ -35,12 +44,24 @@ record JvmOptions(CustomOptions custom) {
     private static final long BESIDE_CUSTOM_HEAP_MB = 192;
     private static final long SMALL_HEAP_BYTES = 256 << 20;
 
+    JvmOptions(CustomOptions custom) {
+        this(custom, new File("/sys/kernel/mm/transparent_hugepage"));
+    }
+
+    private boolean hasUsableHugePages() {
+        String modes = MachineMemory.text(new File(hugePages, "enabled"));
+        return (modes.contains("[madvise]") || modes.contains("[always]"))
+                && MachineMemory.text(new File(hugePages, "hpage_pmd_size"))
+                        .strip()
+                        .equals(USABLE_HUGE_PAGE_BYTES);
+    }
+
     /**
      * The value of {@code GLIBC_TUNABLES}. Each arena has one lock, so there is one for every two CPUs. More would not
      * help, and any but the first makes a system call each time that it grows by a block.
      */
-    static String mallocTunables(long budgetBytes, int cpus) {
-        return MALLOC_TUNABLES + ":glibc.malloc.arena_max="
+    String mallocTunables(long budgetBytes, int cpus) {
+        return (hasUsableHugePages() ? "glibc.malloc.hugetlb=1:" : "") + MALLOC_TUNABLES + ":glibc.malloc.arena_max="
                 + Math.max(1, Math.min(cpus / 2, budgetBytes / BYTES_PER_ARENA));
     }
 
@@ -91,6 +112,18 @@ record JvmOptions(CustomOptions custom) {
     /** The JVM does not start if its maximum heap size is below the initial one. */
     private String maxHeap(long bytes) {
         return "-Xmx" + Math.max(bytes >> 20, (custom.initialHeapBytes() + (1 << 20) - 1) >> 20) + "m";
+    }
+
+    /**
+     * Whether the JVM would accept the {@link ClassArchive}, which has the default layout of objects. After rejecting an
+     * archive, it does not use that of the JDK either.
+     */
+    boolean suitsClassArchive(long budgetBytes, long machineBytes) {
+        long ownBytes = custom.maxHeapBytes() > 0 ? custom.maxHeapBytes() : machineBytes; // the latter for a percentage
+        long heapBytes = custom.limitsHeap() ? ownBytes : MemoryBudget.heapLimit(budgetBytes);
+        return !custom.configuresClassSharing()
+                && !custom.changesObjectLayout()
+                && Math.max(heapBytes, custom.initialHeapBytes()) <= MAX_COMPRESSED_HEAP_BYTES;
     }
 
     /** The limits of the heap and of direct memory for a budget. */
@@ -146,8 +179,7 @@ record JvmOptions(CustomOptions custom) {
             options.addAll(List.of(
                     "-XX:-UseAdaptiveSizePolicy", "-XX:InitialRAMPercentage=100", "-XX:MaxTenuringThreshold=2"));
             // The first collections still copy to new pages. Huge pages shorten them by a third.
-            String hugePages = MachineMemory.text(new File("/sys/kernel/mm/transparent_hugepage/enabled"));
-            if (hugePages.contains("[madvise]") || hugePages.contains("[always]")) {
+            if (hasUsableHugePages()) {
                 options.add("-XX:+UseTransparentHugePages");
             }
         }

@@ -97,7 +97,7 @@ public final class LaunchTool {
                 : Budget.share(memory, new File("/"), variable("NOTIFY_SOCKET") != null);
         options.addAll(jvm.limits(budget));
         if (program.kind() == Program.Kind.SERVER) {
-            useClassArchive(memory);
+            useClassArchive(budget, memory);
             // Without the archive, classes exceed the default of 21 MB, which triggers a full collection.
             options.add("-XX:MetaspaceSize=64m");
         }
@@ -111,12 +111,12 @@ public final class LaunchTool {
             options.add(Budget.OPTION + (budget >> 20));
         }
         if (variable("GLIBC_TUNABLES") == null) {
-            script.append("export GLIBC_TUNABLES=" + JvmOptions.mallocTunables(budget, cpus) + "\n");
+            script.append("export GLIBC_TUNABLES=" + jvm.mallocTunables(budget, cpus) + "\n");
         }
     }
 
-    private void useClassArchive(MachineMemory memory) throws InterruptedException {
-        if (variable("CAIRN_NO_ARCHIVE") != null || jvm.custom().configuresClassSharing()) {
+    private void useClassArchive(long budget, MachineMemory memory) throws InterruptedException {
+        if (variable("CAIRN_NO_ARCHIVE") != null || !jvm.suitsClassArchive(budget, memory.limitBytes())) {
             return;
         }
         String failure;

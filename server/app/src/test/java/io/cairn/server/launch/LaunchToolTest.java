@@ -111,6 +111,40 @@ class LaunchToolTest {
                 .collector(budgetMb * MIB, cpus, true);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "[madvise], 2097152, true",
+        "[always], 2097152, true",
+        "[madvise], 536870912, false",
+        "[never], 2097152, false"
+    })
+    void usesOnlyHugePagesOf2MiB(String mode, long pageBytes, boolean areUsed) throws IOException {
+        write("enabled", mode + "\n");
+        write("hpage_pmd_size", pageBytes + "\n");
+        JvmOptions jvm = new JvmOptions(new CustomOptions(Map.of()), dir.toFile());
+        assertEquals(areUsed, jvm.collector(4096 * MIB, 2, true).contains("-XX:+UseTransparentHugePages"));
+        assertEquals(areUsed, jvm.mallocTunables(4096 * MIB, 2).contains("hugetlb"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', 4, true",
+        "'', 120, false",
+        "-Xmx8g, 120, true",
+        "-Xmx33g, 4, false",
+        "-Xms33g, 4, false",
+        "-XX:MaxRAMPercentage=50, 120, false",
+        "-XX:+UseG1GC, 4, true",
+        "-XX:+UseZGC, 4, false",
+        "-XX:+UseCompactObjectHeaders, 4, false",
+        "-XX:+UseCompactObjectHeaders -XX:-UseCompactObjectHeaders, 4, true",
+        "-Xshare:off, 4, false"
+    })
+    void omitsAClassArchiveThatTheJvmWouldReject(String javaOptions, long gigabytes, boolean isUsed) {
+        JvmOptions jvm = new JvmOptions(new CustomOptions(Map.of("CAIRN_JAVA_OPTS", javaOptions)));
+        assertEquals(isUsed, jvm.suitsClassArchive(gigabytes << 30, gigabytes << 30));
+    }
+
     private static long youngMb(List<String> options) {
         return options.stream()
                 .filter(option -> option.startsWith("-Xmn"))
