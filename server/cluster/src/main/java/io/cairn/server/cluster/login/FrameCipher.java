@@ -16,9 +16,16 @@ final class FrameCipher {
     private static final int TAG_BYTES = 16;
     private static final int NONCE_BYTES = 12;
 
+    /**
+     * The use after which a key must be replaced. It stays below the 128 GiB of the JDK's TLS although it is
+     * checked only periodically. RFC 8446 allows AES-GCM about 360 GiB.
+     */
+    static final long MAX_BYTES = 120L << 30;
+
     private final SecretKeySpec key;
     private final Cipher cipher;
     private long frames;
+    private long usedBytes;
 
     FrameCipher(byte[] key) {
         this.key = new SecretKeySpec(key, "AES");
@@ -51,8 +58,14 @@ final class FrameCipher {
         }
     }
 
+    /** The bytes that the key has protected so far. */
+    long usedBytes() {
+        return usedBytes;
+    }
+
     private byte[] apply(int mode, byte[] bytes) throws GeneralSecurityException {
         byte[] nonce = ByteBuffer.allocate(NONCE_BYTES).putLong(frames++).array();
+        usedBytes += bytes.length + 2 * TAG_BYTES; // with the blocks for the padding and the tag
         cipher.init(mode, key, new GCMParameterSpec(TAG_BYTES * Byte.SIZE, nonce));
         return cipher.doFinal(bytes);
     }

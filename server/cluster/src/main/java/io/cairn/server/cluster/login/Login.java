@@ -147,6 +147,15 @@ public final class Login {
         }
     }
 
+    /** Whether a key has been used so much that the connection must be opened again, which agrees on new keys. */
+    public boolean needsNewKeys() {
+        return hasUsedAKeyFor(FrameCipher.MAX_BYTES);
+    }
+
+    boolean hasUsedAKeyFor(long bytes) {
+        return sending != null && receiving != null && Math.max(sending.usedBytes(), receiving.usedBytes()) >= bytes;
+    }
+
     /** Returns the bytes that an admitted peer has sent in a frame. */
     public ByteBuffer decrypt(Frame frame) throws LoginException {
         if (frame.type() != Frame.Type.DATA) {

@@ -203,8 +203,14 @@ final class BusGate {
         return state != State.LOGGING_IN && state != State.REFUSED && refusalOf(sender) == null;
     }
 
-    /** Returns whether a new connection might have the login that this one lacks, because the passwords have changed. */
+    /**
+     * Returns whether a new connection might have the login that this one lacks, because the passwords have changed, or
+     * whether its keys are used up.
+     */
     boolean shouldLogInAgain() {
+        if (login != null && login.needsNewKeys()) {
+            return true;
+        }
         if (hasLoggedIn || !knowsLogin()) {
             return false;
         }

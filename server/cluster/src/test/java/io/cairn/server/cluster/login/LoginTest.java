@@ -132,6 +132,19 @@ class LoginTest {
     }
 
     @Test
+    void bothSidesCountTheUseOfAKey() throws LoginException {
+        assertFalse(connector.login.needsNewKeys());
+        shakeHands();
+        for (int sent = 0; sent < 3; sent++) {
+            assertFalse(connector.login.hasUsedAKeyFor(3000) || acceptor.login.hasUsedAKeyFor(3000));
+            connector.login.send(ByteBuffer.allocate(1000));
+            acceptor.login.decrypt(connector.sent.remove());
+        }
+        assertTrue(connector.login.hasUsedAKeyFor(3000) && acceptor.login.hasUsedAKeyFor(3000));
+        assertFalse(connector.login.needsNewKeys());
+    }
+
+    @Test
     void refusesAPublicKeyThatMakesTheSecretKnown() {
         byte[] hello = acceptor.sent.remove().body().clone();
         Arrays.fill(hello, 52, 84, (byte) 0);
