@@ -183,6 +183,16 @@ class MigrationChecksIT {
     }
 
     @Test
+    void doesNotAdviseDisablingTheReplicationUserOfATarget() throws IOException {
+        Node cairn =
+                cairn("--user replica on >secret +psync +replconf +ping +info --masteruser replica --masterauth secret"
+                        .split(" "));
+        String out = check(redis(), cairn).exited(3).out();
+        assertTrue(out.contains("cannot log in"), out);
+        assertFalse(out.contains("disable it"), out);
+    }
+
+    @Test
     void refusesATargetThatIsMoreOpen() throws IOException {
         String[] admin = "--user admin on >secret ~* &* +@all --masteruser admin --masterauth secret".split(" ");
         Node old = redis(admin);

@@ -52,7 +52,7 @@ final class UserChecks {
             }
         } else if (before.contains("on") && !before.equals(after)) {
             findings.warning(user + " has other passwords or rules on " + target, "compare ACL LIST");
-        } else if (!before.contains("on") && after.contains("on")) {
+        } else if (!before.contains("on") && after.contains("on") && !isReplicationUser(name)) {
             findings.warning(
                     user + " is enabled on " + target + ", but " + (before.isEmpty() ? "missing" : "disabled") + " on "
                             + source,
@@ -65,6 +65,16 @@ final class UserChecks {
                             + " refuses them",
                     COPY_LINE);
         }
+    }
+
+    /** The targets need that user to replicate from each other. {@link AccessChecks} tests its logins. */
+    private boolean isReplicationUser(String name) throws IOException {
+        for (Participant target : move.targets()) {
+            if (target.directive("masteruser").equals(name)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private List<String> rulesInOrder(String name) throws IOException {
