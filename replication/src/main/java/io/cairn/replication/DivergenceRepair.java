@@ -25,7 +25,7 @@ final class DivergenceRepair {
     }
 
     boolean isNeeded() {
-        return engine.keyspace().divergence().hasSkipped() && settings.get().protectsData();
+        return settings.get().hasWrongData(engine.keyspace().divergence());
     }
 
     void tick(ReplicaLink link) {

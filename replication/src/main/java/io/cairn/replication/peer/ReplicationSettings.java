@@ -1,5 +1,6 @@
 package io.cairn.replication.peer;
 
+import io.cairn.engine.keyspace.state.Divergence;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,5 +65,10 @@ public record ReplicationSettings(
                 60_000,
                 false,
                 true);
+    }
+
+    /** Whether a replica with this record must not serve, pass on or offer its data, because it has skipped a command. */
+    public boolean hasWrongData(Divergence divergence) {
+        return protectsData && divergence.hasSkipped();
     }
 }

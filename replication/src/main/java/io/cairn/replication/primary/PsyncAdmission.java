@@ -163,8 +163,7 @@ public final class PsyncAdmission {
     /** A snapshot would pass the data on without the record of its divergence. */
     private boolean hasWrongData() {
         return engine.isReplica()
-                && engine.keyspace().divergence().hasSkipped()
-                && settings.get().protectsData();
+                && settings.get().hasWrongData(engine.keyspace().divergence());
     }
 
     /** A client that wants only a snapshot needs no protocol. Every release logs this kind of error, and then retries. */

@@ -2,6 +2,7 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.StorageWatch;
+import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.CommitLog;
 import io.cairn.wal.GroupSync;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 
 /**
  * Builds the messages in which a replica reports how much of the stream it has applied and synced to disk.
@@ -26,6 +28,7 @@ final class Acknowledgements {
     private static final long PERIOD_MILLIS = 1000;
 
     private final Engine engine;
+    private final Supplier<ReplicationSettings> settings;
     private final CatchUp catchUp;
     private final Voter voter;
     private long lastSentMillis;
@@ -36,7 +39,8 @@ final class Acknowledgements {
     private boolean hidesOffset;
     private boolean isToCairn;
 
-    Acknowledgements(Engine engine, CatchUp catchUp, Voter voter) {
+    Acknowledgements(Engine engine, Supplier<ReplicationSettings> settings, CatchUp catchUp, Voter voter) {
+        this.settings = settings;
         this.catchUp = catchUp;
         this.voter = voter;
         this.engine = engine;
@@ -99,8 +103,10 @@ final class Acknowledgements {
         return Handshake.command(words.toArray(String[]::new));
     }
 
+    /** A skipped command counts too, so that the primary does not choose this replica as its successor. */
     private boolean isCorrupt() {
-        return !engine.keyspace().corruption().files().isEmpty();
+        return !engine.keyspace().corruption().files().isEmpty()
+                || settings.get().hasWrongData(engine.keyspace().divergence());
     }
 
     /**

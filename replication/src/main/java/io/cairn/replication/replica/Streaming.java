@@ -41,7 +41,7 @@ final class Streaming {
         this.clock = context.clock();
         this.link = link;
         this.catchUp = catchUp;
-        this.acknowledgements = new Acknowledgements(engine, catchUp, voter);
+        this.acknowledgements = new Acknowledgements(engine, context.settings(), catchUp, voter);
         this.backpressure = new Backpressure(engine, context.settings());
     }
 

@@ -95,6 +95,14 @@ class SkippedCommandIT {
     }
 
     @Test
+    void isNotChosenByFailover() throws IOException {
+        skipTwice();
+        awaitInfo(writes, "corrupt=1");
+        String reply = String.valueOf(writes.call("FAILOVER"));
+        assertTrue(reply.contains("only replicas with corrupt data"), reply);
+    }
+
+    @Test
     void servesReadsAsACacheOrAfterAPromotion() throws IOException {
         skipTwice();
         reads.succeed("CONFIG", "SET", "replica-protect-data", "no");

@@ -340,7 +340,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
                 configuration.text(ClusterDirectives.ANNOUNCE_HOSTNAME),
                 configuration.isYes(ClusterDirectives.FULL_COVERAGE),
                 configuration.number(ClusterDirectives.VALIDITY_FACTOR),
-                configuration.isYes(ClusterDirectives.NO_FAILOVER),
+                configuration.isYes(ClusterDirectives.NO_FAILOVER)
+                        || (!isLoading && replication.get().hasWrongData()),
                 (int) configuration.number(ClusterDirectives.MIGRATION_BARRIER),
                 configuration.isYes(ClusterDirectives.REPLICA_MIGRATION),
                 configuration.number(Directives.REPL_PING) * 1000,
@@ -404,10 +405,8 @@ public final class ClusterService implements NodePorts, AutoCloseable {
             return 0;
         }
         long ageMillis = replication.get().catchUp().ageMillis();
-        boolean isUseless = ageMillis < 0
-                || !hasSynchronized(link)
-                || replication.get().isTooFarBehindToLead()
-                || replication.get().hasWrongData();
+        boolean isUseless =
+                ageMillis < 0 || !hasSynchronized(link) || replication.get().isTooFarBehindToLead();
         return isUseless ? NEVER_MILLIS : ageMillis;
     }
 
