@@ -16,6 +16,7 @@ import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.server.ScriptedPrimary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -451,6 +452,22 @@ class ChangesIT {
         node.text("SAVE");
         Await.await("retention", () -> Long.parseLong(Await.field(node.text("INFO", "everything"), "wal_start")) > end);
         node.text("CONFIG", "SET", "wal-retention-bytes", "1gb");
+    }
+
+    @Test
+    void theSlotsThatARedisPrimaryTrimsPassEveryFilter() throws IOException {
+        Node node = start();
+        try (RespClient client = node.connect();
+                ScriptedPrimary primary = new ScriptedPrimary(client)) {
+            primary.send("SET b 1"); // in slot 3300
+            node.awaitReply("1", "EXISTS", "b");
+            String start = Page.present(node);
+            primary.send("TRIMSLOTS RANGES 1 3300 3300");
+            node.awaitReply("0", "EXISTS", "b");
+            assertEquals(
+                    List.of("0 [] [TRIMSLOTS, RANGES, 1, 3300, 3300]"),
+                    Page.read(node, start, "MATCH", "b", "BLOCK", 0).texts());
+        }
     }
 
     @Test

@@ -109,6 +109,25 @@ final class IndexDefinitionsIT {
     }
 
     @Test
+    void areInTheFileThatRedisCliFetches() throws IOException, InterruptedException {
+        try (RunningServer server = RunningServer.start("--repl-diskless-sync-delay", "0");
+                RespClient client = new RespClient(server.port())) {
+            client.succeed("FT.CREATE", "docs", "SCHEMA", "colour", "TAG");
+            String dump = path.resolve("fetched.rdb").toString();
+            Process tool = new ProcessBuilder("redis-cli", "-h", "127.0.0.1", "-p", "" + server.port(), "--rdb", dump)
+                    .redirectErrorStream(true)
+                    .start();
+            String output = new String(tool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            assertEquals(0, tool.waitFor(), output);
+            try (RunningServer other = RunningServer.start("--load-rdb", dump)) {
+                assertEquals(
+                        List.of("docs"),
+                        definitions(other).stream().map(IndexDefinition::name).toList());
+            }
+        }
+    }
+
+    @Test
     void aReplicaOfRedisSearchesWhatItCanAndReportsTheRest() throws IOException {
         String snapshot;
         try (RunningServer source = RunningServer.inMemory("--rdb-search-indexes", "yes");
