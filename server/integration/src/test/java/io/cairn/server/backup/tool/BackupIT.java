@@ -5,6 +5,7 @@ import static io.cairn.server.backup.tool.RestoreChecks.awaitArchived;
 import static io.cairn.server.backup.tool.RestoreChecks.info;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -73,6 +74,12 @@ final class BackupIT {
             times.put(file, Files.getLastModifiedTime(file));
         }
         return times;
+    }
+
+    private static void assertExported(String summary, String output) {
+        assertLinesMatch(
+                List.of(summary, "the change feed continues at the position \\S+"),
+                output.lines().toList());
     }
 
     /** Standalone base backups: existing files are unchanged, and a later backup adds only new ones. */
@@ -184,8 +191,8 @@ final class BackupIT {
             ToolRun.succeed("restore", archive, restored, "--offset", offset, "--expired", "kept");
             ToolRun.succeed(
                     "restore", archive, directory.resolve("shifted"), "--offset", offset, "--expired", "shifted");
-            assertEquals(
-                    "1 keys sent\n",
+            assertExported(
+                    "1 keys sent",
                     ToolRun.succeed("export", restored, "--keys", "cart:*", "--to-server", "-p", server.port()));
             assertEquals("apples", client.text("GET", "cart:7"));
             assertEquals(-1L, client.call("PTTL", "cart:7"));
@@ -280,8 +287,8 @@ final class BackupIT {
         Path commands = directory.resolve("commands");
         assertRefused("with --config", "export", restored, "--commands", commands);
         Path configuration = Files.writeString(directory.resolve("cairn.conf"), "cluster-enabled yes\n");
-        assertEquals(
-                "2 keys in " + commands + "\n",
+        assertExported(
+                "2 keys in " + commands,
                 ToolRun.succeed("export", restored, "--commands", commands, "--config", configuration));
         try (RunningServer server = RunningServer.clusterNode("--dir", restored.toString());
                 RespClient client = new RespClient(server.port())) {
