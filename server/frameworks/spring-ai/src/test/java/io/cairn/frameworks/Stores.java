@@ -19,7 +19,7 @@ import org.springframework.ai.vectorstore.redis.RedisVectorStore;
 import org.springframework.ai.vectorstore.redis.RedisVectorStore.MetadataField;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.HostAndPort;
-import redis.clients.jedis.JedisPooled;
+import redis.clients.jedis.RedisClient;
 
 /** Uses the Redis vector store of Spring AI, and compares each search with a scan of the documents. */
 public final class Stores {
@@ -72,9 +72,11 @@ public final class Stores {
 
     /** The argument is the port of an empty server. */
     public static void main(String[] args) {
-        try (JedisPooled jedis = new JedisPooled(
-                new HostAndPort("127.0.0.1", Integer.parseInt(args[0])),
-                DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())) {
+        try (RedisClient jedis = RedisClient.builder()
+                .hostAndPort(new HostAndPort("127.0.0.1", Integer.parseInt(args[0])))
+                .clientConfig(
+                        DefaultJedisClientConfig.builder().timeoutMillis(60_000).build())
+                .build()) {
             for (RedisVectorStore.Algorithm algorithm : RedisVectorStore.Algorithm.values()) {
                 new Stores().run(jedis, algorithm);
             }
@@ -82,7 +84,7 @@ public final class Stores {
         System.out.println("passed");
     }
 
-    private static RedisVectorStore open(JedisPooled jedis, RedisVectorStore.Algorithm algorithm) {
+    private static RedisVectorStore open(RedisClient jedis, RedisVectorStore.Algorithm algorithm) {
         RedisVectorStore store = RedisVectorStore.builder(jedis, new GeneratedEmbeddings())
                 .indexName("index-" + algorithm)
                 .prefix(algorithm + ":")
@@ -95,7 +97,7 @@ public final class Stores {
         return store;
     }
 
-    private void run(JedisPooled jedis, RedisVectorStore.Algorithm algorithm) {
+    private void run(RedisClient jedis, RedisVectorStore.Algorithm algorithm) {
         RedisVectorStore store = open(jedis, algorithm);
         add(store, DOCUMENTS, "first edition");
         checkAll(store);
