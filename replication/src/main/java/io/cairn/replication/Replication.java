@@ -88,6 +88,7 @@ public final class Replication {
     private volatile @Nullable ReplicaLink link;
     private volatile @Nullable TailFetch fetch;
     private volatile boolean isStandby;
+    private volatile boolean refusedBeforePromotion; // the data of its last primary
 
     /**
      * Sets up replication for an engine. The node is a primary until {@link #follow} is called.
@@ -337,12 +338,13 @@ public final class Replication {
 
     /**
      * Like {@link #follow}, for the winner of a failover. A replica keeps its data if the winner has another data set, unless
-     * an operator has just told it to replace that data.
+     * an operator has just told it to replace that data. A primary does so only if it was promoted while it refused other data,
+     * because it may otherwise be the emptied node itself.
      */
     public boolean followSuccessor(String host, int port) {
         ReplicaLink current = link;
-        return follow(
-                host, port, current == null || current.intent() == Intent.CHOSEN ? Intent.CHOSEN : Intent.ELECTED);
+        boolean keepsData = current == null ? refusedBeforePromotion : current.intent() != Intent.CHOSEN;
+        return follow(host, port, keepsData ? Intent.ELECTED : Intent.CHOSEN);
     }
 
     /** Like {@link #follow}, for the primary that this node has had before, at a new address or after a restart. */
@@ -511,6 +513,9 @@ public final class Replication {
         engine.context().exclusively(() -> {
             if (fetch != null) {
                 return; // the node is a primary already
+            }
+            if (link != null) {
+                refusedBeforePromotion = refusesData();
             }
             boolean isManual = !isManaged.getAsBoolean();
             try {

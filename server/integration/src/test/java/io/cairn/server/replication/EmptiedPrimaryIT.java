@@ -376,6 +376,22 @@ class EmptiedPrimaryIT {
         keeper.awaitReply("0", "DBSIZE");
     }
 
+    /** Sentinel takes a replica that an operator has promoted for a misconfigured one, and converts it back. */
+    @Test
+    void sentinelDoesNotEmptyTheLastCopyAfterItsPromotion() throws IOException {
+        Node primary = cairn();
+        Node keeper = attach(cairn(), primary);
+        restartEmpty(primary);
+        awaitRefusal(keeper);
+        keeper.promote();
+
+        try (RespClient sentinel = keeper.connect()) {
+            sentinel.succeed("CLIENT", "SETNAME", "sentinel-0123abcd-cmd");
+            sentinel.succeed("REPLICAOF", "127.0.0.1", primary.port());
+        }
+        awaitRefusal(keeper);
+    }
+
     @Test
     void electionDoesNotMakeTheLastCopyFollowTheSuccessorOfARefusedPrimary() throws IOException {
         NodeGroup nodes = testbed.startClusterNodes(3);
