@@ -2,6 +2,7 @@ package io.cairn.engine.types.json;
 
 import java.math.BigDecimal;
 import java.math.MathContext;
+import java.util.regex.Pattern;
 
 /**
  * Finds a number in JSON text whose value changes when it is stored as a 64-bit integer or a double. Valkey keeps the text of such a
@@ -14,6 +15,7 @@ public final class RoundedNumbers {
     private static final int SAFE_DIGITS = 15;
 
     private static final int DOUBLE_DIGITS = 17;
+    private static final Pattern INTEGER = Pattern.compile("-?[0-9]+");
 
     /** A longer number counts as rounded, which bounds the memory and the time. */
     private static final int MAX_CHARS = 400;
@@ -63,11 +65,12 @@ public final class RoundedNumbers {
 
     private static boolean isRounded(String text) {
         try {
-            BigDecimal value = new BigDecimal(text);
-            if (text.matches("-?[0-9]+") && TextParser.fits(text)) {
+            double stored = Double.parseDouble(text);
+            // The first test settles most numbers of a vector without arithmetic.
+            if (Double.toString(stored).equals(text) || (INTEGER.matcher(text).matches() && TextParser.fits(text))) {
                 return false;
             }
-            double stored = Double.parseDouble(text);
+            BigDecimal value = new BigDecimal(text);
             return value.compareTo(BigDecimal.valueOf(stored)) != 0
                     && (value.precision() > DOUBLE_DIGITS
                             || value.compareTo(new BigDecimal(stored).round(new MathContext(value.precision()))) != 0);
