@@ -117,7 +117,7 @@ final class FollowedPeersIT {
             }
         }
         Path restored = path.resolve("restored");
-        ToolRun.succeed("restore", archived.archive(), restored, "--before", "flushall");
+        ToolRun.succeed("restore", archived.archive(), restored, "--before", "flushall", "--occurrence", "last");
         Path again = Files.createDirectory(path.resolve("again"));
         Path configuration = Files.writeString(path.resolve("dump.conf"), "dump-format " + format + "\n");
         ToolRun.succeed("export", restored, "--dump", again.resolve("dump.rdb"), "--config", configuration);

@@ -83,7 +83,8 @@ final class ObjectStorageIT {
             Path commands = directory.resolve("commands");
             String result = ToolRun.succeed("export", restored, "--commands", commands, "--json");
             assertTrue(
-                    result.matches("\\{\"keys\":1,\"expired\":0,\"missing\":0,\"examined\":1,\"offset\":[1-9]\\d*}\n"),
+                    result.matches("\\{\"keys\":1,\"expired\":0,\"missing\":0,\"examined\":1,\"offset\":[1-9]\\d*,"
+                            + "\"position\":\"[\\w-]+\"}\n"),
                     result);
             assertTrue(Files.readString(commands, StandardCharsets.ISO_8859_1).contains("0123456789"));
 
