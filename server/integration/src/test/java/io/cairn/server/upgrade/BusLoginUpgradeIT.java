@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Upgrades nodes with a password from the {@link PreviousRelease}, which cannot log in on the bus, and goes back. A
- * failover after each restart shows that the bus works. Each release starts from the file that the other one has written
+ * Upgrades nodes with a password from the {@link PreviousRelease}, and goes back. A
+ * failover after each restart shows that the two releases log in to each other on the bus. Each release starts from the file that the other one has written
  * with CONFIG REWRITE.
  */
 class BusLoginUpgradeIT {
@@ -53,8 +53,8 @@ class BusLoginUpgradeIT {
     }
 
     @Test
-    void aGroupThatSharesItsSettings() throws IOException {
-        upgradeGroupAndGoBack(Stream.concat(Stream.of(OPTIONS), Stream.of("--group-share-settings", "yes"))
+    void aGroupThatDoesNotShareItsSettings() throws IOException {
+        upgradeGroupAndGoBack(Stream.concat(Stream.of(OPTIONS), Stream.of("--group-share-settings", "no"))
                 .toArray(String[]::new));
     }
 
@@ -103,13 +103,6 @@ class BusLoginUpgradeIT {
             }
         }
 
-        Node last = shard.get(shard.size() - 1);
-        last.stop();
-        last.program(release).start();
-        for (Node node : shard.without(last)) {
-            node.awaitReply(last.busPort() + " (no_login)", "INFO", "health");
-            node.text("CONFIG", "SET", "cluster-bus-port-protected-mode", "no");
-        }
         replaceAll(shard, release);
         requireConfiguration(shard, "[current, default, former]", "88");
         assertEquals(Long.toString(increments), shard.get(0).text("GET", "b"));

@@ -90,7 +90,7 @@ class RollingUpgradeIT {
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
         replaceUnderWrites(nodes, CAIRN);
         for (Node node : nodes) {
-            assertEquals("[group-share-settings, no]", node.text("CONFIG", "GET", "group-share-settings"));
+            assertEquals("[group-share-settings, yes]", node.text("CONFIG", "GET", "group-share-settings"));
         }
     }
 
