@@ -31,7 +31,7 @@ public final class Escapes {
     }
 
     /** Returns a key in quotes for a message, shortened if it is long. */
-    static String quoted(byte[] key) {
+    public static String quoted(byte[] key) {
         StringBuilder text = new StringBuilder("\"");
         for (int i = 0; i < Math.min(key.length, MAX_QUOTED_BYTES); i++) {
             append(text, key[i]);

@@ -31,6 +31,7 @@ import io.cairn.server.info.MemoryCommands;
 import io.cairn.server.info.ProcessInfo;
 import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.script.ScriptCommands;
+import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.SettingChanges;
 import java.io.IOException;
@@ -66,7 +67,7 @@ final class CommandList {
         SettingChanges changes = sharing == null ? SettingChanges.LOCAL : sharing;
         List<Command> commands = new ArrayList<>(
                 ReplicatedCommands.stream(parts.broker(), parts.scripts().functions()));
-        commands.add(RmCommand.command());
+        commands.add(RmCommand.command(AuditLog::recordRm));
         commands.addAll(new SubscriptionCommands(parts.broker()).commands());
         commands.addAll(transactions.commands());
         commands.addAll(new ScriptCommands(parts.scripts()).commands());
@@ -113,7 +114,7 @@ final class CommandList {
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());
         commands.addAll(parts.search().commands());
-        commands.add(CompactCommand.of(parts.engine(), parts.counters()));
+        commands.add(CompactCommand.of(parts));
         commands.add(SpaceSampleCommand.of(parts));
         commands.add(LiveExport.command(parts));
         commands.add(ScrubCommand.of(parts.engine().janitor().scrubber()));

@@ -10,6 +10,9 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
+import io.cairn.server.command.connection.AccessLog;
+import io.cairn.server.session.AuditLog;
+import io.cairn.server.session.Session;
 import io.cairn.server.stats.CommandLog;
 import io.cairn.server.stats.Counters;
 import java.util.List;
@@ -23,14 +26,15 @@ import org.jspecify.annotations.Nullable;
 final class CompactCommand {
     private CompactCommand() {}
 
-    static Command of(Engine engine, Counters counters) {
-        return Command.of("compact", -1, call -> compact(call, engine, counters))
+    static Command of(Components parts) {
+        return Command.of("compact", -1, call -> compact(call, parts))
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE)
                 .group("server")
                 .build();
     }
 
-    private static Reply compact(Call call, Engine engine, Counters counters) {
+    private static Reply compact(Call call, Components parts) {
+        Engine engine = parts.engine();
         Purge purge = engine.janitor().purge();
         ManualCompaction manual = engine.keyspace().store() instanceof DiskStore store
                 ? store.compactions().manual()
@@ -39,9 +43,8 @@ final class CompactCommand {
             if ((manual != null && manual.status().isInProgress()) || !purge.start()) {
                 throw inProgress();
             }
-            // They are only in memory, but show the arguments of past commands.
-            List.of(counters.slowLog, counters.largeRequests, counters.largeReplies)
-                    .forEach(CommandLog::clear);
+            AuditLog.record(Session.of(call), "COMPACT PURGE");
+            forgetPastCommands(parts.counters(), parts.accessLog());
         } else if (call.count() == 2 && call.is(1, "cancel")) {
             if (!purge.cancel() && !require(manual).cancel()) {
                 throw new CommandException("ERR no manual compaction is in progress");
@@ -53,6 +56,13 @@ final class CompactCommand {
             throw inProgress();
         }
         return Reply.OK;
+    }
+
+    /** These records are only in memory, but show keys and values. */
+    private static void forgetPastCommands(Counters counters, AccessLog accessLog) {
+        List.of(counters.slowLog, counters.largeRequests, counters.largeReplies).forEach(CommandLog::clear);
+        accessLog.clear();
+        counters.hotKeys.clearSharedResult(counters.clock.monotonicMillis());
     }
 
     private static ManualCompaction require(@Nullable ManualCompaction manual) {

@@ -17,6 +17,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Directives;
+import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Suspension;
@@ -26,12 +27,14 @@ import io.netty.channel.ChannelFuture;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +55,8 @@ final class LiveExport implements Suspension {
 
     /** The heap of a listed name in the selection and in its ranges, beyond the argument. */
     private static final int NAME_OVERHEAD_BYTES = 48;
+
+    private static final int LOGGED_PATTERNS = 8;
 
     private final Components parts;
     private final Session session;
@@ -87,6 +92,14 @@ final class LiveExport implements Suspension {
 
     private Reply start() {
         parts.exports().start(() -> session.defer(deferral), this::run);
+        List<byte[]> patterns = request.keys().patterns();
+        AuditLog.record(
+                session,
+                "EXPORT names=" + request.keys().names().size() + " patterns=" + patterns.size()
+                        + patterns.stream()
+                                .limit(LOGGED_PATTERNS)
+                                .map(pattern -> " match=" + AuditLog.text(pattern))
+                                .collect(Collectors.joining()));
         return Reply.SILENT;
     }
 
@@ -137,7 +150,7 @@ final class LiveExport implements Suspension {
             LOG.info(
                     "exported keys client={} user={} keys={} offset={}",
                     session.address(),
-                    session.account().name(),
+                    AuditLog.text(session.account().name()),
                     result.keys(),
                     result.offset());
             return engine.wal().isEnabled()

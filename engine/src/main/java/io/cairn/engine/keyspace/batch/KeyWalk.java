@@ -6,12 +6,14 @@ import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowCursor;
+import io.cairn.engine.rows.cache.RandomProbe;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -113,6 +115,21 @@ public final class KeyWalk implements AutoCloseable {
         emptyRanges.clear();
         rows.seek(SystemRows.namespaceStart(Integer.MAX_VALUE)); // discard the previous position
         enter(spaces.nextSetBit(slot));
+    }
+
+    /** Moves to a random key. Every key can be drawn, but not with the same probability. */
+    public void seekToRandom(RandomGenerator random) {
+        if (batch.hasSlots() && !spaces.isEmpty()) {
+            seekToSlot(random.nextInt(spaces.length()));
+        }
+        if (!batch.hasSlots() || !valid()) {
+            seekToFirst();
+        }
+        if (valid()) {
+            new RandomProbe(rows, SystemRows.meta(namespace, prefix), random).pick();
+            readKey();
+            settle();
+        }
     }
 
     /** Returns whether the cursor is on a key. */

@@ -43,7 +43,8 @@ public final class RandomProbe {
                 return false;
             }
             byte[] last = last(prefix);
-            if (last == null || Arrays.equals(first, last)) {
+            if (last == null
+                    || Arrays.compareUnsigned(first, last) >= 0) { // greater if the keys have just been deleted
                 cursor.seek(first);
                 return cursor.valid();
             }

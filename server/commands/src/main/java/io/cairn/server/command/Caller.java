@@ -9,6 +9,18 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the session's event loop thread.</i>
  */
 public interface Caller {
+    /** The ACL user of a client. */
+    interface Principal {
+        /** See {@link VisibleKeys#of}. */
+        @Nullable
+        VisibleKeys readableKeys(String command, byte[][] args);
+    }
+
+    /** The caller's user, or null if no permissions apply. */
+    default @Nullable Principal account() {
+        return null;
+    }
+
     /** The RESP version of the connection, 2 or 3. The shape of some replies depends on it. */
     int protocol();
 

@@ -35,6 +35,10 @@ public enum Flag {
     PREEMPTS,
     /** Reads keys that it does not declare (SCAN, KEYS, DBSIZE), so the batch is committed first. Not shown. */
     WHOLE_KEYSPACE,
+    /** Can reveal any key without naming it, so its user needs read access to all keys. Not shown. */
+    READS_ALL_KEYS,
+    /** Can change any key without naming it, so its user needs write access to all keys. Not shown. */
+    WRITES_ALL_KEYS,
     /** Runs a script, which may write regardless of the command's other flags. Not shown. */
     RUNS_SCRIPT,
     /** Waits for another node, so it runs on dedicated threads, except in a transaction. Not shown. */

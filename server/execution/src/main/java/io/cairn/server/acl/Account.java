@@ -1,5 +1,7 @@
 package io.cairn.server.acl;
 
+import io.cairn.server.command.Caller;
+import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-public final class Account {
+public final class Account implements Caller.Principal {
     private final String name;
     private volatile @Nullable User user; // null for an account from unlimited()
     private volatile @Nullable Rights limits; // null if unrestricted
@@ -51,6 +53,18 @@ public final class Account {
     public boolean maySubscribe(byte[] channel, boolean isPattern) {
         User now = user;
         return limits == null || now == null || now.maySubscribe(channel, isPattern);
+    }
+
+    @Override
+    public @Nullable VisibleKeys readableKeys(String command, byte[][] args) {
+        Rights now = limits;
+        return now == null ? null : now.readableKeys(command, args);
+    }
+
+    /** Whether the user has the permission to read a key, whatever commands it may run. */
+    public boolean readsKey(byte[] key) {
+        Rights now = limits;
+        return now == null || now.readsKey(key);
     }
 
     /** The current definition, or null if no rules have ever been applied. */

@@ -24,6 +24,15 @@ public record Denial(Reason reason, byte[] object, int argument) {
         }
     }
 
+    /** The denial of a command that needs access to all keys, and so has no argument to blame. */
+    static Denial ofAllKeys() {
+        return new Denial(Reason.KEY, new byte[] {'*'}, 0);
+    }
+
+    private boolean isOfAllKeys() {
+        return reason == Reason.KEY && argument == 0;
+    }
+
     private String text() {
         return new String(object, StandardCharsets.UTF_8);
     }
@@ -38,14 +47,17 @@ public record Denial(Reason reason, byte[] object, int argument) {
     public String message(String user) {
         return switch (reason) {
             case COMMAND -> "User " + user + " has no permissions to run the '" + text() + "' command";
-            case KEY -> "No permissions to access a key";
+            case KEY ->
+                isOfAllKeys()
+                        ? "User " + user + " has no permissions to access all keys, which this command requires"
+                        : "No permissions to access a key";
             case CHANNEL -> "No permissions to access a channel";
         };
     }
 
     /** The detailed message for ACL DRYRUN. */
     public String explanation(String user) {
-        return reason == Reason.COMMAND
+        return reason == Reason.COMMAND || isOfAllKeys()
                 ? message(user)
                 : "User " + user + " has no permissions to access the '" + text() + "' "
                         + (reason == Reason.KEY ? "key" : "channel");

@@ -47,14 +47,24 @@ final class NamePattern {
         return new NamePattern(text, uses | more);
     }
 
+    /** The bytes with which every matching name begins. */
+    byte[] prefix() {
+        return glob == null ? begin : glob.prefix();
+    }
+
+    /** Whether the pattern allows the given access to the keys that it matches. */
+    boolean grants(int use) {
+        return (uses & use) == use;
+    }
+
     /** Whether the pattern allows the given access to the key. */
     boolean allows(byte[] key, int use) {
-        return (uses & use) == use && matches(key);
+        return grants(use) && matches(key);
     }
 
     /** Whether the pattern allows the given access to all keys. */
     boolean allowsAll(int use) {
-        return (uses & use) == use && text.equals("*");
+        return grants(use) && text.equals("*");
     }
 
     /** Whether the pattern allows the given access to every key with a prefix: it matches the prefix and ends in a wildcard. */

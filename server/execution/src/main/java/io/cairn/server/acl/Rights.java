@@ -1,6 +1,7 @@
 package io.cairn.server.acl;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.VisibleKeys;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ public interface Rights {
 
     /** Returns the keys that the user may read in a call that declares none, or null if that is all keys. */
     @Nullable
-    Predicate<byte[]> readableKeys(String command, byte[][] args);
+    VisibleKeys readableKeys(String command, byte[][] args);
 
     /** Whether the user may read, and if {@code writes} also write, every key with a prefix in a call that names no key. */
     boolean accessesPrefix(byte[][] args, byte[] prefix, boolean writes);
@@ -29,6 +30,9 @@ public interface Rights {
 
     /** Whether the user has any permission for a key. */
     boolean knowsKey(byte[] key);
+
+    /** Whether the user has the permission to read a key, whatever commands it may run. */
+    boolean readsKey(byte[] key);
 
     /** Whether the user has the permission to read every key with a prefix, whatever commands it may run. */
     boolean readsPrefix(byte[] prefix);

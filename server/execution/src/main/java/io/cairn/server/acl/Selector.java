@@ -2,6 +2,7 @@ package io.cairn.server.acl;
 
 import io.cairn.server.command.Channels;
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.Flag;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -47,6 +48,10 @@ record Selector(
         if (!commands.allows(entry, args)) {
             return new Denial(Denial.Reason.COMMAND, entry.command().name().getBytes(StandardCharsets.UTF_8), 0);
         }
+        if ((entry.is(Flag.WRITES_ALL_KEYS) && !allowsAllKeys(KnownCommands.WRITES))
+                || (entry.is(Flag.READS_ALL_KEYS) && !allowsAllKeys(KnownCommands.READS))) {
+            return Denial.ofAllKeys();
+        }
         int key = allKeys ? 0 : commands.known().firstDenied(entry, args, this::mayUse);
         if (key > 0) {
             return new Denial(Denial.Reason.KEY, args[key], key);
@@ -91,8 +96,11 @@ record Selector(
 
     /** Whether the selector allows the call and read access to all keys. */
     boolean readsAllKeys(String command, byte[][] args) {
-        return allowsCall(command, args)
-                && (allKeys || keys.stream().anyMatch(pattern -> pattern.allowsAll(KnownCommands.READS)));
+        return allowsCall(command, args) && allowsAllKeys(KnownCommands.READS);
+    }
+
+    private boolean allowsAllKeys(int use) {
+        return allKeys || keys.stream().anyMatch(pattern -> pattern.allowsAll(use));
     }
 
     boolean allowsCall(String command, byte[][] args) {

@@ -1,6 +1,7 @@
 package io.cairn.server.acl;
 
 import io.cairn.server.command.CommandTable;
+import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.ArrayList;
@@ -65,14 +66,20 @@ public record User(
     }
 
     @Override
-    public @Nullable Predicate<byte[]> readableKeys(String command, byte[][] args) {
+    public @Nullable VisibleKeys readableKeys(String command, byte[][] args) {
         if (readsAllKeys(command, args)) {
             return null;
         }
-        List<Selector> allowing = Stream.concat(Stream.of(root), more.stream())
+        return new ReadablePatterns(Stream.concat(Stream.of(root), more.stream())
                 .filter(selector -> selector.allowsCall(command, args))
-                .toList();
-        return key -> allowing.stream().anyMatch(selector -> selector.mayRead(key));
+                .flatMap(selector -> selector.keys().stream())
+                .filter(pattern -> pattern.grants(KnownCommands.READS))
+                .toList());
+    }
+
+    @Override
+    public boolean readsKey(byte[] key) {
+        return root.mayRead(key) || more.stream().anyMatch(selector -> selector.mayRead(key));
     }
 
     @Override

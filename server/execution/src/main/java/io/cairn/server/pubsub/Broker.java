@@ -16,12 +16,15 @@ import io.cairn.server.session.Topic;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,9 @@ import org.jspecify.annotations.Nullable;
  * that publish. A RESP3 client receives its own messages after the reply. On a replica, or while writes are rejected,
  * PUBLISH is not logged and reaches only local subscribers.
  *
+ * <p>A keyspace event reaches a subscriber only if its key is readable for the user that has subscribed, and for the user as whom
+ * the client is logged in.
+ *
  * <p>A batch publishes its events under the commit lock. {@code BatchEvents} holds them until then, and rolls them back
  * with their command.
  *
@@ -45,6 +51,7 @@ public final class Broker implements Announcements {
     private static final Reply PATTERN_MESSAGE = Reply.bulk("pmessage");
     private static final Reply SHARD_MESSAGE = Reply.bulk("smessage");
     private static final Reply LEFT_SHARD = Reply.bulk("sunsubscribe");
+    private static final Pattern KEYSPACE_CHANNEL = Pattern.compile("__keyspace@[0-9]+__:");
 
     /** @param users the user as whom each session has subscribed; it may have logged in as another since */
     private record Audience(Topic topic, Glob pattern, Map<Session, Account> users) {
@@ -266,13 +273,13 @@ public final class Broker implements Announcements {
             for (int i = 0; i < all.size(); i++) {
                 Announcement next = all.get(i);
                 if (next instanceof Message message) {
-                    deliver(message.to(), message.text(), offset, ticketOf(message));
+                    deliver(message.to(), message.text(), null, offset, ticketOf(message));
                 } else if (next instanceof KeyEvent event) {
                     deliver(event, offset);
                 } else if (next instanceof MonitorLine line) {
                     Audience monitors = named.get(Topic.COMMANDS);
                     if (monitors != null) {
-                        send(monitors, Reply.simple(line.text()), offset, 0);
+                        send(monitors, Reply.simple(line.text()), null, offset, 0);
                     }
                 }
             }
@@ -291,11 +298,17 @@ public final class Broker implements Announcements {
         EventClasses wanted = events;
         byte[] name = event.name().getBytes(StandardCharsets.US_ASCII);
         if (wanted.byKey()) {
-            deliver(channel("__keyspace@", event.db(), event.key()), name, offset, ticket);
+            deliver(channel("__keyspace@", event.db(), event.key()), name, event.key(), offset, ticket);
         }
         if (wanted.byEvent()) {
-            deliver(channel("__keyevent@", event.db(), name), event.key(), offset, ticket);
+            deliver(channel("__keyevent@", event.db(), name), event.key(), event.key(), offset, ticket);
         }
+    }
+
+    /** Returns the key that a channel of keyspace events is named after, or null for any other channel. */
+    public static byte @Nullable [] keyOf(byte[] channel) {
+        Matcher start = KEYSPACE_CHANNEL.matcher(new String(channel, StandardCharsets.ISO_8859_1));
+        return start.lookingAt() ? Arrays.copyOfRange(channel, start.end(), channel.length) : null;
     }
 
     private static Topic channel(String prefix, int db, byte[] rest) {
@@ -305,11 +318,17 @@ public final class Broker implements Announcements {
         return new Topic(Topic.Kind.CHANNEL, name.toByteArray());
     }
 
-    private void deliver(Topic channel, byte[] text, long offset, long ticket) {
+    /** {@code key} is the key of a keyspace event. */
+    private void deliver(Topic channel, byte[] text, byte @Nullable [] key, long offset, long ticket) {
         Audience audience = named.get(channel);
         if (audience != null) {
             Reply kind = channel.kind() == Topic.Kind.SHARD ? SHARD_MESSAGE : MESSAGE;
-            send(audience, new Reply.Push(List.of(kind, Reply.bulk(channel.name()), Reply.bulk(text))), offset, ticket);
+            send(
+                    audience,
+                    new Reply.Push(List.of(kind, Reply.bulk(channel.name()), Reply.bulk(text))),
+                    key,
+                    offset,
+                    ticket);
         }
         if (channel.kind() != Topic.Kind.CHANNEL) {
             return;
@@ -320,17 +339,22 @@ public final class Broker implements Announcements {
                 send(
                         each,
                         new Reply.Push(List.of(PATTERN_MESSAGE, pattern, Reply.bulk(channel.name()), Reply.bulk(text))),
+                        key,
                         offset,
                         ticket);
             }
         }
     }
 
-    private static void send(Audience audience, Reply text, long offset, long ticket) {
+    private static void send(Audience audience, Reply text, byte @Nullable [] key, long offset, long ticket) {
         PushMessage pushMessage =
                 new PushMessage(audience.topic(), text, audience.sessions().size());
-        for (Session session : audience.sessions()) {
-            session.wire().deliver(pushMessage, offset, ticket);
+        for (Map.Entry<Session, Account> each : audience.users().entrySet()) {
+            Session session = each.getKey();
+            if (key == null
+                    || (each.getValue().readsKey(key) && session.account().readsKey(key))) {
+                session.wire().deliver(pushMessage, offset, ticket);
+            }
         }
     }
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * directly after the reply.
  *
  * <p>Tracking depends on the users as whom the client has turned it on or has read a key, also after it has logged in as
- * another. It ends with the connection if one of them {@linkplain #endIfRevoked loses the permission}.
+ * another. It ends with the connection if one of them {@linkplain #endIfRevoked loses the permission}. A broadcast names only the keys
+ * that one of those users, or the current one, may read.
  *
  * <p>Committing threads call the methods that {@link Watches} declares, and other threads may read the fields that
  * CLIENT LIST shows.
@@ -169,6 +171,10 @@ public final class Tracking implements Watches.Observer {
         Rights limits = user.limits();
         if ((grant != null && grant.isRevoked()) || (limits != null && hasDeniedKey(user, limits))) {
             revoke();
+        } else if (limits != null
+                && (grant != null || readers.contains(user))
+                && !mode.prefixes().stream().allMatch(limits::readsPrefix)) {
+            invalidate(Reply.NULL, false); // The client may have cached keys that the broadcast omits from now on.
         }
     }
 
@@ -222,8 +228,21 @@ public final class Tracking implements Watches.Observer {
 
     /** Tracks the keys that a command is about to read. Above the limit, some keys are invalidated. */
     public void reads(Command command, Call call) {
-        if (mayCache(command) && !mode.broadcast()) {
-            command.eachKey(call.db(), call.args(), (key, db) -> track(new DbKey(db, ByteBuffer.wrap(key))));
+        if (!mayCache(command)) {
+            return;
+        }
+        Account reader = session.account();
+        boolean isBroadcast = mode.broadcast();
+        if (isBroadcast) {
+            readers.add(reader);
+        }
+        if (!isBroadcast || reader.limits() != null) {
+            command.eachKey(call.db(), call.args(), (key, db) -> {
+                // A broadcast omits a key that the user may only write, although EXISTS and TYPE report on it.
+                if (!isBroadcast || !reader.readsKey(key)) {
+                    track(new DbKey(db, ByteBuffer.wrap(key)));
+                }
+            });
             enforceLimit();
         }
     }
@@ -338,7 +357,7 @@ public final class Tracking implements Watches.Observer {
         }
         for (byte[] prefix : mode.prefixes()) {
             List<Reply> stale = changed.stream()
-                    .filter(key -> begins(key, prefix))
+                    .filter(key -> begins(key, prefix) && isReadable(key))
                     .sorted(Arrays::compareUnsigned)
                     .map(Reply::bulk)
                     .toList();
@@ -346,6 +365,11 @@ public final class Tracking implements Watches.Observer {
                 invalidate(Reply.array(stale), true);
             }
         }
+    }
+
+    private boolean isReadable(byte[] key) {
+        return session.account().readsKey(key)
+                || Stream.concat(grants.keySet().stream(), readers.stream()).anyMatch(user -> user.readsKey(key));
     }
 
     private static boolean begins(byte[] key, byte[] prefix) {

@@ -11,7 +11,7 @@ import java.util.stream.Stream;
  *
  * <p><i>Immutable.</i>
  *
- * @param readable the broadcast prefixes whose keys the user could read; the others have needed no key permission
+ * @param readable the broadcast prefixes whose keys the user could read; of the others it learns only the keys that it may read
  */
 record TrackingGrant(Account user, List<byte[]> readable) {
     private static final byte[][] CALL = Stream.of("client", "tracking", "on")

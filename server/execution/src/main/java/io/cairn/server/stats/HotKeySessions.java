@@ -38,6 +38,11 @@ public final class HotKeySessions {
         return shared.isOn();
     }
 
+    /** Discards the result of the shared session, unless that is tracking. */
+    public void clearSharedResult(long nowMillis) {
+        shared.clear(nowMillis);
+    }
+
     /** The number of private sessions. */
     public int privateSessions() {
         return all.size() - 1;

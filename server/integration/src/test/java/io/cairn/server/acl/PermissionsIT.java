@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.command.Channels;
 import io.cairn.server.command.Command;
+import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -47,6 +48,10 @@ final class PermissionsIT {
     Path directory;
 
     /** A call that is long enough and names the key or channel where the declaration has it. */
+    static List<String> call(Command command, String key) {
+        return call(command).stream().map(word -> word.equals("k") ? key : word).toList();
+    }
+
     private static List<String> call(Command command) {
         List<String> words = new ArrayList<>(List.of(command.name().split("\\|")));
         int least = Math.abs(command.arity());
@@ -114,7 +119,11 @@ final class PermissionsIT {
                     if (!isKnown(theirs, command) || !compared.add(command.name())) {
                         continue;
                     }
+                    boolean needsAllKeys = command.is(Flag.WRITES_ALL_KEYS) || command.is(Flag.READS_ALL_KEYS);
                     for (String rules : USERS) {
+                        if (needsAllKeys && !rules.contains(" ~* ")) {
+                            continue; // Only Cairn refuses these, as ConfinedUserIT shows.
+                        }
                         String user = rules.substring(0, rules.indexOf(' '));
                         String[] asked = dryRun(user, call(command));
                         String expected = theirs.call(asked);

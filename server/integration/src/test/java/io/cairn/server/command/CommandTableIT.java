@@ -28,7 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Checks that COMMAND describes each command as a real server does. */
 final class CommandTableIT {
     /** Commands with options of Valkey or Cairn that change the structure of their arguments. */
-    private static final Set<String> WIDENED = Set.of("bitcount", "cluster|replicate", "hotkeys|start", "hsetex");
+    private static final Set<String> WIDENED =
+            Set.of("bitcount", "cluster|replicate", "hotkeys|start", "hsetex", "scan");
 
     /** Commands to which Valkey 8 or 9 only added arguments; these are left out of the comparison with Redis. */
     private static final Set<String> EXTENDED = Set.of(

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import io.cairn.server.CapturedLog;
-import io.cairn.server.command.admin.DatabaseCommands;
+import io.cairn.server.session.AuditLog;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
@@ -26,7 +26,7 @@ class DatabaseLogIT {
         Node replica = testbed.add(Program.IN_PROCESS).startAsReplicaOf(node);
         Await.awaitInSync(node::info, replica::info);
         node.text("ACL", "SETUSER", "nightly", "on", "nopass", "+@all", "~*");
-        try (CapturedLog log = new CapturedLog(DatabaseCommands.class.getName());
+        try (CapturedLog log = new CapturedLog(AuditLog.class.getName());
                 RespClient client = node.connect()) {
             client.succeed("HELLO", 2, "AUTH", "nightly", "", "SETNAME", "job");
             client.succeed("MSET", "a", 1, "b", 2);

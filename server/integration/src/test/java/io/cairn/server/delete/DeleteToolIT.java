@@ -110,7 +110,7 @@ class DeleteToolIT {
         Node node = testbed.add(Program.IN_PROCESS).start();
         Keys.fill(node, "t:1:", 11_000);
         node.text("SET", "t:2:a", 1);
-        node.text((Object[]) "ACL SETUSER tenant on >secret +scan +rm +info ~t:1:*".split(" "));
+        node.text((Object[]) "ACL SETUSER tenant on >secret +scan +rm +info ~t:1:* %R~t:*".split(" "));
         assertTrue(delete(node.port(), "t:*").exited(1).out().startsWith("found 11,001 keys"));
 
         String out = delete(node.port(), "t:*", "--yes", "--user", "tenant", "-a", "secret")
@@ -197,7 +197,7 @@ class DeleteToolIT {
 
     @Test
     @Tag("full")
-    void reportsTheKeysThatItsUserMayNotWriteOverTls() throws IOException, GeneralSecurityException {
+    void reportsThatItsUserMayNotReadAllMatchingKeysOverTls() throws IOException, GeneralSecurityException {
         Path directory = testbed.directory();
         TestAuthority authority = new TestAuthority("Authority");
         authority.write(directory, "node", authority.issue("node"));
@@ -214,8 +214,12 @@ class DeleteToolIT {
                 .assertOneLine("wrong password");
         CommandRun run = delete(port, "t:*", "--yes", "--tls", "--cacert", ca, "--user", "tenant", "-a", "secret");
         assertTrue(
-                run.exited(3).out().endsWith("deleted 1 key\nproblem: found 1 key afterwards\n  t:2:a\n"),
-                run::toString);
+                run.exited(3).out().contains("deleted 1 key\nproblem: the user may not read all keys"), run::toString);
+        assertFalse(run.out().contains("t:2:a"), run::toString);
+        delete(port, "t:2:*", "--yes", "--tls", "--cacert", ca, "--user", "tenant", "-a", "secret")
+                .exited(3);
+        delete(port, "t:1:*", "--yes", "--tls", "--cacert", ca, "--user", "tenant", "-a", "secret")
+                .exited(0);
     }
 
     @Test

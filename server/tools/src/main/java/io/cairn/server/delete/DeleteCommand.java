@@ -44,7 +44,7 @@ import picocli.CommandLine.Spec;
         },
         footer = {
             "",
-            "The deletion is not atomic, so stop the writers of these keys first. The user needs SCAN, RM, INFO, write access"
+            "The deletion is not atomic, so stop the writers of these keys first. The user needs SCAN, RM, INFO, read and write access"
                     + " to the keys, SELECT for other databases, and in a cluster or a group CLUSTER NODES or GROUP NODES.",
             "",
             "While other clients are active, the command works for a quarter of the time. It nearly stops while"
@@ -52,7 +52,7 @@ import picocli.CommandLine.Spec;
         },
         exitCodeList = {
             "1:Failure, or the deletion was not confirmed",
-            "3:Matching keys remain, without --db in any database, or may remain because slots are migrating"
+            "3:Matching keys remain, without --db in any database, or may remain because slots are migrating or the user may not read them"
         })
 @Examples({"cairn delete --match 'tenant:17:*' --yes", "cairn delete --match 'session:*' --type hash --db 2 --yes"})
 public final class DeleteCommand implements Callable<Integer> {
@@ -117,6 +117,11 @@ public final class DeleteCommand implements Callable<Integer> {
         Selection selection = new Selection(pattern, type);
         try (Primaries primaries = Primaries.discover(server, database, !isUnpaced, console)) {
             int status = countAndDelete(primaries, selection, database);
+            if (!isReadable(primaries, selection)) {
+                console.line("problem: the user may not read all keys that the pattern can match, so some may remain");
+                console.say("narrow the pattern, or choose a --user who may read and write all its keys");
+                status = ExitStatus.PROBLEM_FOUND;
+            }
             boolean isChosen = db != null || server.database().isPresent();
             return isChosen || isAbsentElsewhere(primaries, selection) ? status : ExitStatus.PROBLEM_FOUND;
         }
@@ -137,6 +142,18 @@ public final class DeleteCommand implements Callable<Integer> {
         }
         confirm(found.keys());
         return delete(primaries, selection, found);
+    }
+
+    private static boolean isReadable(Primaries primaries, Selection selection)
+            throws IOException, InterruptedException {
+        return primaries.retrying(() -> {
+            for (Primary primary : primaries.all()) {
+                if (!selection.isReadable(primary.session())) {
+                    return false;
+                }
+            }
+            return true;
+        });
     }
 
     /** Reports the matching keys of the databases other than 0, and returns whether there are certainly none. */

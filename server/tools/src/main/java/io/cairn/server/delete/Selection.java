@@ -4,8 +4,12 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.cairn.server.command.Glob;
 import io.cairn.server.tool.KeyPattern;
+import io.cairn.server.tool.RefusedException;
+import io.cairn.server.tool.ServerSession;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +28,21 @@ record Selection(KeyPattern pattern, @Nullable String type) {
 
     byte[][] scan(String cursor, int count) {
         return step("SCAN", cursor, Integer.toString(count));
+    }
+
+    /** Whether SCAN shows the user all matching keys. A server without the option COMPLETE hides none. */
+    boolean isReadable(ServerSession session) throws IOException {
+        session.send(Stream.concat(Stream.of(scan("0", 1)), Stream.of("COMPLETE".getBytes(ISO_8859_1)))
+                .toArray(byte[][]::new));
+        try {
+            session.receiveAll();
+            return true;
+        } catch (RefusedException e) {
+            if (e.error().startsWith("NOPERM") || e.error().startsWith("ERR syntax")) {
+                return !e.error().startsWith("NOPERM");
+            }
+            throw e;
+        }
     }
 
     byte[][] rm(String cursor) {

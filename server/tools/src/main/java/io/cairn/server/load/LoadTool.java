@@ -97,9 +97,8 @@ import picocli.CommandLine.Spec;
             "",
             "--to-server skips the keys cairn:load and cairn:load:{N} in the files. Its ACL user needs the"
                     + " key patterns of the data and ~cairn:load* +@read +@write +@connection +info +eval, and"
-                    + " +group|nodes in a group or +cluster|nodes in a cluster. A flush keeps the search indexes,"
-                    + " and needs ~* if there are any. These rules allow FLUSHALL and CLIENT"
-                    + " KILL, so give them to no tenant.",
+                    + " +group|nodes in a group or +cluster|nodes in a cluster. A flush or a swap needs ~*. A flush keeps"
+                    + " the search indexes. These rules allow CLIENT KILL, so give them to no tenant.",
             "",
             "A load of several files needs temporary space of about 60 bytes plus the name for each key."
         })

@@ -9,6 +9,7 @@ import static io.cairn.server.command.Flag.NO_ASYNC_LOADING;
 import static io.cairn.server.command.Flag.OFF_LOOP;
 import static io.cairn.server.command.Flag.PREEMPTS;
 import static io.cairn.server.command.Flag.READONLY;
+import static io.cairn.server.command.Flag.READS_ALL_KEYS;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 
@@ -190,7 +191,7 @@ public final class ClusterCommands {
                         call -> Reply.bulk(control().topology().myself().shardId())))
                 .sub(read("keyslot", 3, this::keySlot))
                 .sub(read("countkeysinslot", 3, this::countKeys).flags(WHOLE_KEYSPACE))
-                .sub(read("getkeysinslot", 4, this::keysInSlot).flags(WHOLE_KEYSPACE))
+                .sub(read("getkeysinslot", 4, this::keysInSlot).flags(WHOLE_KEYSPACE, READS_ALL_KEYS))
                 .sub(Command.of(
                                 "slot-stats",
                                 -4,

@@ -14,6 +14,7 @@ import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.ScanPosition;
+import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
@@ -128,7 +129,12 @@ final class ClusterScan {
         long step = ScanPosition.step(from, count, size);
         batch.needs().expectRows(Math.min(step, size));
         Parts found = call.parts(0);
-        try (KeyWalk keys = KeyWalk.ofDatabase(batch, 0, new byte[0])) {
+        VisibleKeys readable = VisibleKeys.of(call, "clusterscan");
+        byte[] prefix = readable == null ? new byte[0] : readable.narrow(new byte[0]);
+        if (prefix == null) {
+            return Reply.array(List.of(END, Reply.array(List.of())));
+        }
+        try (KeyWalk keys = KeyWalk.ofDatabase(batch, 0, prefix)) {
             if (from == null || KeySlot.of(from.lastKey()) != slot) {
                 keys.seekToSlot(slot);
             } else {
@@ -141,7 +147,7 @@ final class ClusterScan {
                     return reply(cursor(next, KeySlot.of(last)), found.list());
                 }
                 last = keys.key();
-                if (matches(batch, last, keys.value())) {
+                if (matches(batch, last, keys.value()) && (readable == null || readable.test(last))) {
                     found.add(Reply.bulk(last));
                 }
                 keys.next();

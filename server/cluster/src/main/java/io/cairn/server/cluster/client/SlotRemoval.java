@@ -4,6 +4,7 @@ import static io.cairn.server.command.Flag.ADMIN;
 import static io.cairn.server.command.Flag.EXCLUSIVE;
 import static io.cairn.server.command.Flag.NO_ASYNC_LOADING;
 import static io.cairn.server.command.Flag.WRITE;
+import static io.cairn.server.command.Flag.WRITES_ALL_KEYS;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyWalk;
@@ -52,14 +53,14 @@ public final class SlotRemoval {
 
     static Command.Builder flushSlot(Handler handler) {
         return Command.of("flushslot", -3, handler)
-                .flags(WRITE, ADMIN, NO_ASYNC_LOADING, EXCLUSIVE)
+                .flags(WRITE, ADMIN, NO_ASYNC_LOADING, EXCLUSIVE, WRITES_ALL_KEYS)
                 .categories("keyspace")
                 .logs("DEL key ...");
     }
 
     static Command.Builder trimSlots(Handler handler) {
         return Command.of("trimslots", -5, handler)
-                .flags(WRITE, EXCLUSIVE)
+                .flags(WRITE, EXCLUSIVE, WRITES_ALL_KEYS)
                 .categories("keyspace", "dangerous")
                 .logs("DEL key ...")
                 .group("server");

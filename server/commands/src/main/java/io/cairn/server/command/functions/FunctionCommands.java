@@ -8,10 +8,12 @@ import static io.cairn.server.command.Flag.NOSCRIPT;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 import static io.cairn.server.command.Flag.WRITE;
+import static io.cairn.server.command.Flag.WRITES_ALL_KEYS;
 
 import io.cairn.engine.entry.FunctionLibrary;
 import io.cairn.engine.types.Libraries;
 import io.cairn.server.command.Call;
+import io.cairn.server.command.Caller;
 import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
@@ -79,7 +81,11 @@ public final class FunctionCommands {
 
     private static Command.Builder change(String name, int arity, Handler handler, Flag... more) {
         return Command.of(name, arity, handler)
-                .flags(WRITE, NOSCRIPT, EXCLUSIVE)
+                .flags(
+                        WRITE,
+                        NOSCRIPT,
+                        EXCLUSIVE,
+                        WRITES_ALL_KEYS) // Its code runs with the permissions of each caller.
                 .flags(more)
                 .categories("scripting")
                 .group("scripting");
@@ -268,18 +274,24 @@ public final class FunctionCommands {
                 Reply.bulk("running_script"),
                 engine.running().stream()
                         .findFirst()
-                        .map(FunctionCommands::running)
+                        .map(function -> running(call, function))
                         .orElse(Reply.NULL),
                 Reply.bulk("engines"),
                 new Reply.Pairs(List.of(Reply.bulk("LUA"), lua))));
     }
 
-    private static Reply running(FunctionEngine.Running function) {
+    /** The keys and arguments of the call are another client's, so only a user that may read all keys sees them. */
+    private static Reply running(Call call, FunctionEngine.Running function) {
+        Caller caller = call.caller();
+        long shown = caller == null || caller.readsAllKeys("function|stats", call.args()) ? Long.MAX_VALUE : 2;
         return new Reply.Pairs(List.of(
                 Reply.bulk("name"),
                 Reply.bulk(function.name()),
                 Reply.bulk("command"),
-                Reply.array(function.command().stream().map(Reply::bulk).toList()),
+                Reply.array(function.command().stream()
+                        .limit(shown)
+                        .map(Reply::bulk)
+                        .toList()),
                 Reply.bulk("duration_ms"),
                 Reply.integer(function.millis())));
     }

@@ -8,18 +8,22 @@ import io.cairn.engine.keyspace.batch.KeyWalk;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Caller;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Glob;
 import io.cairn.server.command.Parts;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.ScanPosition;
+import io.cairn.server.command.VisibleKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Predicate;
 
 /**
  * KEYS, SCAN and RANDOMKEY, which iterate over the keys of a database in a stable order.
@@ -30,6 +34,8 @@ import java.util.concurrent.ThreadLocalRandom;
  * <p>If new keys stay ahead of a scan, its COUNT is doubled each time it has examined as many keys as the database holds,
  * so that it ends.
  *
+ * <p>They omit the keys that the user may not read, and examine only the range that the user's patterns have in common.
+ *
  * <p><i>Immutable.</i>
  */
 final class Iteration {
@@ -38,26 +44,35 @@ final class Iteration {
     /** The number of random picks to try before falling back to the first unexpired key. */
     private static final int DRAWS = 100;
 
+    /** The same for one prefix, where each pick takes several seeks. */
+    private static final int PREFIX_DRAWS = 8;
+
     private Iteration() {}
 
     /** Returns the keys as of the end of the walk, although other clients keep writing meanwhile. */
     static Reply keys(Call call) {
         CommandBatch batch = call.batch();
         Glob glob = new Glob(call.arg(1));
+        VisibleKeys readable = VisibleKeys.of(call, "keys");
+        byte[] prefix = readable == null ? glob.prefix() : readable.narrow(glob.prefix());
+        if (prefix == null) {
+            return Reply.array(List.of());
+        }
+        Predicate<byte[]> isWanted =
+                key -> (glob.matchesAll() || glob.matches(key)) && (readable == null || readable.test(key));
         HeapReservation heap = batch.needs().gather(0);
         List<byte[]> found = new ArrayList<>();
         Map<ByteBuffer, Boolean> changed = new HashMap<>(); // whether the key exists now
         KeyChanges.Visitor note = (key, row) -> {
-            if ((glob.matchesAll() || glob.matches(key))
-                    && changed.put(ByteBuffer.wrap(key), row != null && isAlive(batch, row)) == null) {
+            if (isWanted.test(key) && changed.put(ByteBuffer.wrap(key), row != null && isAlive(batch, row)) == null) {
                 heap.addNew(key.length);
             }
         };
         try (KeyChanges changes = KeyChanges.follow(batch, call.db(), note);
-                KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), glob.prefix())) {
+                KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), prefix)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
                 byte[] key = keys.key();
-                if ((glob.matchesAll() || glob.matches(key)) && isAlive(batch, keys.value())) {
+                if (isWanted.test(key) && isAlive(batch, keys.value())) {
                     heap.addNew(key.length);
                     found.add(key);
                 }
@@ -76,7 +91,17 @@ final class Iteration {
 
     static Reply scan(Call call) {
         long cursorNumber = ElementScan.cursor(call, 1);
-        ScanOptions scan = ScanOptions.of(call);
+        ScanOptions scan = ScanOptions.ofScan(call);
+        VisibleKeys readable = VisibleKeys.of(call, "scan");
+        if (scan.isComplete() && readable != null && !readable.includeAll(scan.pattern())) {
+            throw new CommandException("NOPERM No permissions to read all keys that match the pattern");
+        }
+        byte[] prefix = readable == null
+                ? scan.glob().prefix()
+                : readable.narrow(scan.glob().prefix());
+        if (prefix == null) {
+            return ElementScan.reply(0, call.parts(0));
+        }
         CommandBatch batch = call.batch();
         Caller caller = call.caller();
         ScanPosition from = cursorNumber == 0 || caller == null ? null : caller.recallCursor(call.db(), cursorNumber);
@@ -85,7 +110,7 @@ final class Iteration {
         batch.needs().expectRows(Math.min(step, size));
         Parts found = call.parts(0);
         byte[] last = null;
-        try (KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), scan.glob().prefix())) {
+        try (KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), prefix)) {
             if (from == null) {
                 keys.seekToFirst();
             } else {
@@ -94,7 +119,10 @@ final class Iteration {
             for (long left = caller == null ? Long.MAX_VALUE : step; left > 0 && keys.valid(); left--) {
                 last = keys.key();
                 byte[] row = keys.value();
-                if (scan.matchesName(last) && isAlive(batch, row) && scan.matchesType(row)) {
+                if (scan.matchesName(last)
+                        && (readable == null || readable.test(last))
+                        && isAlive(batch, row)
+                        && scan.matchesType(row)) {
                     found.addNamed(Reply.bulk(last));
                 }
                 keys.next();
@@ -111,22 +139,47 @@ final class Iteration {
 
     static Reply randomkey(Call call) {
         CommandBatch batch = call.batch();
+        VisibleKeys readable = VisibleKeys.of(call, "randomkey");
+        if (readable != null) {
+            return randomReadable(call, readable);
+        }
         for (int draw = 0; draw < DRAWS; draw++) {
             RowCursor.Pick drawn = batch.whole().randomKey(call.db(), ThreadLocalRandom.current());
             if (drawn != null && isAlive(batch, drawn.value())) {
                 return Reply.bulk(Arrays.copyOfRange(drawn.key(), NAMESPACE_BYTES, drawn.key().length));
             }
         }
-        return firstAlive(call);
+        return firstAlive(call, new byte[0], key -> true);
+    }
+
+    /** Draws from the range of a random one of the user's patterns, so the keys of others neither appear nor cost time. */
+    private static Reply randomReadable(Call call, VisibleKeys readable) {
+        List<byte[]> prefixes = new ArrayList<>(readable.prefixes());
+        Collections.shuffle(prefixes, ThreadLocalRandom.current());
+        for (byte[] prefix : prefixes) {
+            try (KeyWalk keys = KeyWalk.ofDatabase(call.batch(), call.db(), prefix)) {
+                for (int draw = 0; draw < PREFIX_DRAWS; draw++) {
+                    keys.seekToRandom(ThreadLocalRandom.current());
+                    if (keys.valid() && readable.test(keys.key()) && isAlive(call.batch(), keys.value())) {
+                        return Reply.bulk(keys.key());
+                    }
+                }
+            }
+            Reply first = firstAlive(call, prefix, readable);
+            if (first instanceof Reply.Bulk) {
+                return first;
+            }
+        }
+        return Reply.NULL;
     }
 
     /** Returns the first unexpired key. This is the fallback when nearly all keys are expired or deleted. */
-    private static Reply firstAlive(Call call) {
+    private static Reply firstAlive(Call call, byte[] prefix, Predicate<byte[]> isWanted) {
         CommandBatch batch = call.batch();
         batch.needs().expectRows(batch.whole().keys(call.db()));
-        try (KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), new byte[0])) {
+        try (KeyWalk keys = KeyWalk.ofDatabase(batch, call.db(), prefix)) {
             for (keys.seekToFirst(); keys.valid(); keys.next()) {
-                if (isAlive(batch, keys.value())) {
+                if (isAlive(batch, keys.value()) && isWanted.test(keys.key())) {
                     return Reply.bulk(keys.key());
                 }
             }

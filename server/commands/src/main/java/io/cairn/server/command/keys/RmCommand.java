@@ -34,9 +34,15 @@ public final class RmCommand {
 
     private RmCommand() {}
 
+    /** Is told of each step that has succeeded. */
+    public interface Audit {
+        /** @param isFirst whether the step starts at the first key */
+        void step(Call call, byte[] pattern, @Nullable String type, boolean isFirst);
+    }
+
     /** The declaration. */
-    public static Command command() {
-        return Command.of("rm", -2, RmCommand::run)
+    public static Command command(Audit audit) {
+        return Command.of("rm", -2, call -> run(call, audit))
                 .flags(WRITE, WHOLE_KEYSPACE, OFF_LOOP)
                 .categories("dangerous")
                 .logs("UNLINK key ...")
@@ -44,7 +50,7 @@ public final class RmCommand {
                 .build();
     }
 
-    private static Reply run(Call call) {
+    private static Reply run(Call call, Audit audit) {
         long cursor = ElementScan.cursor(call, 1);
         ScanOptions options = ScanOptions.of(call);
         if (!options.hasFilter()) { // RM 42 looks like the deletion of the key 42.
@@ -64,6 +70,7 @@ public final class RmCommand {
             result = deletion.delete(options::matchesType);
         }
         log(call, result.deleted());
+        audit.step(call, options.pattern(), options.type(), from == null);
         byte[] end = result.stoppedAfter() == null ? last : result.stoppedAfter();
         long next =
                 end == null ? 0 : caller.rememberCursor(call.db(), ScanPosition.after(from, end, step, size), cursor);

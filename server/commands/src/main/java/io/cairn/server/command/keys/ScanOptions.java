@@ -14,12 +14,24 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  *
  * @param hasFilter whether MATCH or TYPE was given
+ * @param isComplete whether SCAN must fail instead of omitting keys that the user may not read
  */
-record ScanOptions(Glob glob, long count, @Nullable String type, boolean hasFilter) {
+record ScanOptions(
+        byte[] pattern, Glob glob, long count, @Nullable String type, boolean hasFilter, boolean isComplete) {
     private static final long DEFAULT_COUNT = 10;
 
-    /** Parses the arguments after the cursor. */
+    /** Parses the arguments of RM after the cursor. */
     static ScanOptions of(Call call) {
+        return parse(call, false);
+    }
+
+    /** Parses those of SCAN, which also has the option COMPLETE. */
+    static ScanOptions ofScan(Call call) {
+        return parse(call, true);
+    }
+
+    private static ScanOptions parse(Call call, boolean isScan) {
+        boolean isComplete = false;
         byte[] pattern = {'*'};
         long count = DEFAULT_COUNT;
         String type = null;
@@ -36,11 +48,14 @@ record ScanOptions(Glob glob, long count, @Nullable String type, boolean hasFilt
                 hasPattern = true;
             } else if (call.is(at, "type") && hasValue) {
                 type = call.text(at + 1).toLowerCase(Locale.ROOT);
+            } else if (isScan && call.is(at, "complete")) {
+                isComplete = true;
+                at--; // It has no value.
             } else {
                 throw ElementScan.unknownOption(call, at);
             }
         }
-        return new ScanOptions(new Glob(pattern), count, type, hasPattern || type != null);
+        return new ScanOptions(pattern, new Glob(pattern), count, type, hasPattern || type != null, isComplete);
     }
 
     boolean matchesName(byte[] key) {

@@ -19,12 +19,14 @@ import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
+import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import io.cairn.server.settings.SettingChanges;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -150,15 +152,24 @@ public final class ConfigCommands {
                 .filter(change -> Directives.REQUIREPASS.equals(configuration.find(change.name())))
                 .forEach(change -> settings.checkPassword(change.value()));
         try {
-            settings.change(
-                    Session.of(call), named, () -> configuration.set(changes).forEach(LOG::warn));
+            settings.change(Session.of(call), named, () -> {
+                configuration.set(changes).forEach(LOG::warn);
+                changes.forEach(change -> audit(Session.of(call), change));
+            });
         } catch (ConfigException e) {
             throw new CommandException("ERR " + e.getMessage());
         }
-        for (Configuration.Change change : changes) {
-            LOG.info("configuration changed directive={}", change.name());
-        }
         return Reply.OK;
+    }
+
+    /** Free text is left out like a secret, because a command or a URL can contain credentials. */
+    private void audit(Session session, Configuration.Change change) {
+        Directive directive = Objects.requireNonNull(configuration.find(change.name()));
+        boolean isShown = !directive.secret() && directive.kind() != Directive.Kind.TEXT;
+        AuditLog.record(
+                session,
+                "CONFIG SET directive=" + directive.name()
+                        + (isShown ? " value=" + AuditLog.text(change.value()) : ""));
     }
 
     private Reply rewrite(Call call) {

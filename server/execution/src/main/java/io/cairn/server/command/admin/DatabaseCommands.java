@@ -5,6 +5,7 @@ import static io.cairn.server.command.Flag.FAST;
 import static io.cairn.server.command.Flag.READONLY;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 import static io.cairn.server.command.Flag.WRITE;
+import static io.cairn.server.command.Flag.WRITES_ALL_KEYS;
 
 import io.cairn.engine.keyspace.batch.WholeDatabases;
 import io.cairn.server.command.Call;
@@ -12,10 +13,8 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
-import io.cairn.server.session.Session;
+import io.cairn.server.session.AuditLog;
 import java.util.List;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * FLUSHDB, FLUSHALL, SWAPDB and DBSIZE. All run in constant time; flushed data is reclaimed in the background.
@@ -23,25 +22,23 @@ import org.slf4j.LoggerFactory;
  * <p><i>Immutable.</i>
  */
 public final class DatabaseCommands {
-    private static final Logger LOG = LoggerFactory.getLogger(DatabaseCommands.class);
-
     private DatabaseCommands() {}
 
     /** The command definitions. */
     public static List<Command> commands() {
         return List.of(
                 Command.of("flushdb", -1, DatabaseCommands::flushDb)
-                        .flags(WRITE, EXCLUSIVE)
+                        .flags(WRITE, EXCLUSIVE, WRITES_ALL_KEYS)
                         .categories("keyspace", "dangerous")
                         .group("server")
                         .build(),
                 Command.of("flushall", -1, DatabaseCommands::flushAll)
-                        .flags(WRITE, EXCLUSIVE)
+                        .flags(WRITE, EXCLUSIVE, WRITES_ALL_KEYS)
                         .categories("keyspace", "dangerous")
                         .group("server")
                         .build(),
                 Command.of("swapdb", 3, DatabaseCommands::swapDb)
-                        .flags(WRITE, FAST, EXCLUSIVE)
+                        .flags(WRITE, FAST, EXCLUSIVE, WRITES_ALL_KEYS)
                         .categories("keyspace", "dangerous")
                         .group("server")
                         .build(),
@@ -69,7 +66,7 @@ public final class DatabaseCommands {
         long keys = call.batch().whole().keys(call.db());
         call.changed(keys);
         call.batch().whole().flush(call.db());
-        log(call, "FLUSHDB db=" + call.db() + " keys=" + keys);
+        AuditLog.recordWrite(call, "FLUSHDB db=" + call.db() + " keys=" + keys);
         return Reply.OK;
     }
 
@@ -77,7 +74,7 @@ public final class DatabaseCommands {
         requireMode(call);
         long keys = call.batch().whole().flushAll();
         call.changed(keys);
-        log(call, "FLUSHALL keys=" + keys);
+        AuditLog.recordWrite(call, "FLUSHALL keys=" + keys);
         return Reply.OK;
     }
 
@@ -95,19 +92,8 @@ public final class DatabaseCommands {
             call.batch().whole().swap(one, other);
         }
         call.changed();
-        log(call, "SWAPDB db=" + one + " other_db=" + other);
+        AuditLog.recordWrite(call, "SWAPDB db=" + one + " other_db=" + other);
         return Reply.OK;
-    }
-
-    /** The WAL does not name the client. The line is written at the commit, because a script may be rolled back. */
-    private static void log(Call call, String event) {
-        if (call.caller() instanceof Session session) {
-            String client = "client_id=" + session.id() + " addr=" + session.address() + " user="
-                    + session.account().name() + " name=" + session.name();
-            call.batch()
-                    .events()
-                    .afterCommit(offset -> LOG.info("executed {} end_offset={} {}", event, offset, client));
-        }
     }
 
     private static int database(Call call, int index, String which) {

@@ -129,7 +129,8 @@ public final class AccessLog {
         return refusal;
     }
 
-    synchronized void clear() {
+    /** Removes all entries. */
+    public synchronized void clear() {
         refusals.clear();
     }
 

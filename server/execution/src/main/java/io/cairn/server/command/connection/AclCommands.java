@@ -206,8 +206,10 @@ public final class AclCommands {
         List<byte[]> rules = List.of(call.args()).subList(3, call.count());
         return once(call, () -> {
             changes.checkUser(call.text(2), () -> users.withRules(call.arg(2), rules));
-            changes.change(
-                    Session.of(call), List.of(Setting.user(call.text(2))), () -> users.change(call.arg(2), rules));
+            changes.change(Session.of(call), List.of(Setting.user(call.text(2))), () -> {
+                users.change(call.arg(2), rules);
+                UserAudit.changed(Session.of(call), call.text(2), rules);
+            });
         });
     }
 
@@ -221,7 +223,12 @@ public final class AclCommands {
                 .mapToObj(i -> Setting.user(call.text(i)))
                 .toList();
         AtomicInteger deleted = new AtomicInteger();
-        Runnable work = () -> named.forEach(user -> deleted.addAndGet(users.delete(user.name()) ? 1 : 0));
+        Runnable work = () -> named.forEach(user -> {
+            if (users.delete(user.name())) {
+                deleted.incrementAndGet();
+                UserAudit.deleted(Session.of(call), user.name());
+            }
+        });
         return Reply.integer(once(call, () -> {
             named.forEach(user -> changes.checkUser(user.name(), () -> null));
             changes.change(Session.of(call), named, work);
@@ -231,7 +238,8 @@ public final class AclCommands {
 
     private Reply load(Call call) {
         requireFile();
-        return once(call, () -> changes.loadUsers(Session.of(call), users::load));
+        Session session = Session.of(call);
+        return once(call, () -> UserAudit.load(session, users, () -> changes.loadUsers(session, users::load)));
     }
 
     private Reply save(Call call) {

@@ -8,6 +8,8 @@ import static io.cairn.server.command.Flag.PUBSUB;
 import static io.cairn.server.command.Flag.STALE;
 import static io.cairn.server.command.Flag.WHOLE_KEYSPACE;
 
+import io.cairn.server.acl.Account;
+import io.cairn.server.acl.Rights;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.Channels;
 import io.cairn.server.command.Command;
@@ -155,11 +157,22 @@ public final class SubscriptionCommands {
         Glob wanted = call.count() == 3 ? new Glob(call.arg(2)) : null;
         List<Reply> names = new ArrayList<>();
         for (byte[] name : broker.names(kind)) {
-            if (wanted == null || wanted.matches(name)) {
+            if ((wanted == null || wanted.matches(name))
+                    && isShown(Session.of(call).account(), name)) {
                 names.add(Reply.bulk(name));
             }
         }
         return Reply.array(names);
+    }
+
+    /** A user that is confined to some keys sees only its own channels, and no name of another key in them. */
+    private static boolean isShown(Account user, byte[] channel) {
+        Rights limits = user.limits();
+        if (limits == null || limits.readsPrefix(new byte[0])) {
+            return true;
+        }
+        byte[] key = Broker.keyOf(channel);
+        return user.maySubscribe(channel, false) && (key == null || limits.readsKey(key));
     }
 
     private Reply counts(Call call, Topic.Kind kind) {
