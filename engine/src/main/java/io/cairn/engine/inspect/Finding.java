@@ -32,8 +32,8 @@ public record Finding(Kind kind, String where, String problem) {
         /** Rows that nothing refers to and that no garbage marker covers. */
         ORPHANED(
                 false,
-                "Orphaned rows only waste disk space; earlier releases could leave them. To reclaim it, give this node"
-                        + " a full resync, or run SAVE and load the RDB file into an empty directory (cairn load)."),
+                "Orphaned rows waste disk space, and can contain deleted data. To remove them, start the node and run"
+                        + " COMPACT PURGE, which also deletes the old WAL."),
         /** A replica skipped a command of its primary. */
         DIVERGED(false, "Start the node and run REPLICAOF with its primary's address, which starts a full resync.");
 

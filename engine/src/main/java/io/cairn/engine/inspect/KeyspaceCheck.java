@@ -25,6 +25,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.ObjIntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,7 @@ public final class KeyspaceCheck {
     private final CheckReport report;
     private final boolean checksContent;
     private final Runnable step;
+    private Consumer<Orphan> orphans = orphan -> {};
     private final Namespaces namespaces;
     private final long[] keys;
     private final long[] expires;
@@ -89,6 +91,23 @@ public final class KeyspaceCheck {
         return report;
     }
 
+    /**
+     * Reads all rows of a checkpoint, and reports those that are orphaned.
+     *
+     * @param step as for {@link #ofReferences}
+     */
+    public static void findOrphans(RowView checkpoint, Runnable step, Consumer<Orphan> found) {
+        AppliedState state = Objects.requireNonNull(StateRows.read(checkpoint, AppliedState.MAX_DATABASES));
+        KeyspaceCheck check = new KeyspaceCheck(checkpoint, state, new CheckReport(), true, step);
+        check.orphans = found;
+        check.run();
+    }
+
+    private void orphaned(Orphan orphan, String where, String problem) {
+        report.add(Finding.Kind.ORPHANED, where, problem);
+        orphans.accept(orphan);
+    }
+
     /** The fraction of the keys that have been checked. */
     double progress() {
         return Math.min(1, (double) checked.get() / Math.max(1, state.allKeys()));
@@ -121,7 +140,8 @@ public final class KeyspaceCheck {
                 if (space >= 0 && isGarbage) {
                     report.add(Finding.Kind.INCONSISTENT, name(space), what + " are marked as garbage");
                 } else if (space < 0 && !isGarbage && !namespaces.isCopy(namespace)) {
-                    report.add(Finding.Kind.ORPHANED, "namespace " + namespace, what + " belong to no database");
+                    orphaned(
+                            new Orphan.Namespace(namespace), "namespace " + namespace, what + " belong to no database");
                 }
                 if (namespace == -1) {
                     break; // the highest unsigned namespace has no successor
@@ -171,12 +191,12 @@ public final class KeyspaceCheck {
                     throw new CorruptStoreException("it belongs to slot " + KeySlot.of(key));
                 }
                 byte[] complete = complete(MetaKey.of(namespace, key), meta, values);
-                long orphans = checksContent ? DataTypes.check(complete, rows) : 0;
-                if (orphans > 0) {
-                    report.add(
-                            Finding.Kind.ORPHANED,
+                long unused = checksContent ? DataTypes.check(complete, rows) : 0;
+                if (unused > 0) {
+                    orphaned(
+                            new Orphan.Elements(namespace, key),
                             name(space, key),
-                            "the value does not use " + orphans + " of its rows");
+                            "the value does not use " + unused + " of its rows");
                 }
             }
         } catch (StorageException e) {
@@ -206,10 +226,11 @@ public final class KeyspaceCheck {
     /** Advances to a key, or to the end if it is null. No live key refers to the value rows on the way. */
     private void skipOrphanedValues(RowCursor values, byte @Nullable [] to) {
         for (; values.valid() && (to == null || Arrays.compareUnsigned(values.key(), to) < 0); values.next()) {
-            int space = namespaces.space(MetaKey.namespace(values.key()));
+            int namespace = MetaKey.namespace(values.key());
+            int space = namespaces.space(namespace);
             if (space >= 0) {
-                report.add(
-                        Finding.Kind.ORPHANED, name(space, MetaKey.name(values.key())), "it has an unused value row");
+                byte[] key = MetaKey.name(values.key());
+                orphaned(new Orphan.ValueRow(namespace, key), name(space, key), "it has an unused value row");
             }
         }
     }
@@ -234,7 +255,8 @@ public final class KeyspaceCheck {
 
     // ---- expiry index
 
-    private static List<byte[]> expiryEntries(int namespace, byte[] key, byte[] meta) {
+    /** Returns the entries that the expiry index must have for a key. */
+    public static List<byte[]> expiryEntries(int namespace, byte[] key, byte[] meta) {
         List<byte[]> entries = new ArrayList<>(0);
         if (hasBytes(meta, 0) && MetaRow.expireAtMillis(meta) != MetaRow.NO_EXPIRY) {
             entries.add(SystemRows.expiry(MetaRow.expireAtMillis(meta), namespace, key));
@@ -250,7 +272,10 @@ public final class KeyspaceCheck {
             if (namespaces.space(namespace) >= 0) {
                 expiries.add(-1, 0, entry);
             } else if (!namespaces.isCopy(namespace) && namespaces.collectedTo(namespace) == null) {
-                report.add(Finding.Kind.ORPHANED, name(-1, keyOf(entry)), "the expiry index still has an entry for it");
+                orphaned(
+                        new Orphan.ExpiryEntry(namespace, keyOf(entry), entry),
+                        name(-1, keyOf(entry)),
+                        "the expiry index still has an entry for it");
             }
         });
         if (expiries.isEmpty()) {
@@ -270,7 +295,10 @@ public final class KeyspaceCheck {
             boolean isUsed = meta != null
                     && expiryEntries(namespace, key, meta).stream().anyMatch(own -> Arrays.equals(own, entry));
             if (space >= 0 && !isUsed) {
-                report.add(Finding.Kind.ORPHANED, name(space, key), "the expiry index has an outdated entry for it");
+                orphaned(
+                        new Orphan.ExpiryEntry(namespace, key, entry),
+                        name(space, key),
+                        "the expiry index has an outdated entry for it");
             }
         });
     }
@@ -348,8 +376,8 @@ public final class KeyspaceCheck {
             CheckedRows orphaned = new CheckedRows(rows, batch.get(at));
             orphaned.expectNone(Family.ROWS);
             orphaned.expectNone(Family.SCORES);
-            report.add(
-                    Finding.Kind.ORPHANED,
+            orphaned(
+                    new Orphan.Version(batch.get(at)),
                     "collection version " + batch.get(at),
                     "no key refers to its " + orphaned.orphans() + " rows");
         }

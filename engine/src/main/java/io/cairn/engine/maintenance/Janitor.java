@@ -118,10 +118,11 @@ public final class Janitor {
         scrubber = new Scrubber(data, active, options.clock());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
-        purge = new Purge(new PurgeRun.Node(data, active, context, collector, retention::committed, () -> {
-            garbage.thread.wake();
-            compactions.thread.wake();
-        }));
+        purge = new Purge(
+                new PurgeRun.Node(data, active, context, collector, retention::committed, () -> closed, () -> {
+                    garbage.thread.wake();
+                    compactions.thread.wake();
+                }));
         all = Stream.concat(
                         Stream.concat(Stream.of(watch, scans, checks), others.stream()),
                         Stream.of(reviews, compactions, scrubs, purge.task))

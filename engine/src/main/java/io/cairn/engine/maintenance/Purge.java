@@ -6,6 +6,7 @@ import io.cairn.engine.maintenance.PurgeStatus.State;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.SystemError;
 import java.io.IOException;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -27,7 +28,9 @@ import org.slf4j.LoggerFactory;
  * <ul>
  *   <li>Live rows can have popped items in the end blocks of a list, and removed members in the bounds and the rank index
  *       of a sorted set. {@code RemnantSweep} rewrites those rows.
- *   <li>For dropped values and flushed databases, a purge waits for the garbage collector.
+ *   <li>For dropped values and flushed databases, a purge waits for the garbage collector. {@code OrphanSweep} removes the rows
+ *       that have lost their garbage marker.
+ *   <li>It waits for the {@code TemporaryKeys} of transfers.
  *   <li>SST and blob files are compacted until none has an earlier tombstone or a replaced row ({@code PurgePasses}). The
  *       memory engine writes a new image.
  *   <li>{@code MetadataPurge} starts a new manifest and copy of it, a new {@code LOG} of RocksDB, and a new journal.
@@ -121,6 +124,9 @@ public final class Purge {
                 return PurgeStatus.of(State.IN_PROGRESS); // the next round starts over
             }
             current.cancel();
+            if (e instanceof CancellationException) {
+                return PurgeStatus.of(State.CANCELLED);
+            }
             LOG.error("purge failed", e);
             boolean isFull = e instanceof StoreFullException || SystemError.NO_SPACE.isReportedBy(e);
             return PurgeStatus.of(isFull ? State.NO_SPACE : State.ERR);

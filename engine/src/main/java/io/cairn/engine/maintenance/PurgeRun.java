@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
@@ -38,10 +39,11 @@ import org.slf4j.LoggerFactory;
  * The work for one request of a {@link Purge}. It takes these steps in order, and repeats each until it has no obstacles:
  *
  * <ol>
- *   <li>Wait for the deletions that are due: those of expired keys, and on a replica those that its primary has made. If
- *       they do not come, the other steps are taken all the same, and taken again once they have come.
+ *   <li>Wait for the deletions that are due: those of expired keys, of {@link TemporaryKeys}, and on a replica those that its
+ *       primary has made. If they do not come, the other steps are taken all the same, and taken again once they have come.
  *   <li>Seal the active WAL segment. Its end is the <i>offset</i> of the purge, which follows all those deletions.
- *   <li>Wait until that offset is applied, run a {@link RemnantSweep}, and wait until the rows of dropped values are collected.
+ *   <li>Wait until that offset is applied, run a {@link RemnantSweep} and an {@link OrphanSweep}, and wait until the rows of
+ *       dropped values are collected.
  *   <li>Compact the store and purge its metadata, or write a new image.
  *   <li>Replace the rollback points, and then delete the WAL before the offset, with its hints.
  *   <li>Wait until no other copy is left and the deleted files are closed, and record the time.
@@ -69,6 +71,7 @@ final class PurgeRun {
             EngineContext context,
             Collector collector,
             LongSupplier committed,
+            BooleanSupplier isClosed,
             Runnable wake) {}
 
     private interface Work {
@@ -84,6 +87,7 @@ final class PurgeRun {
             this::sealWal,
             this::awaitApplied,
             this::eraseRemnants,
+            this::removeOrphans,
             this::awaitGarbage,
             this::purgeRows,
             this::purgeMetadata,
@@ -96,7 +100,9 @@ final class PurgeRun {
     private boolean lacksDeletions;
     private long receivedOffset = -1; // on a replica, follows all writes that its primary had made at the beginning
     private long offset;
+    private TemporaryKeys temporaryKeys;
     private @Nullable RemnantSweep remnants;
+    private boolean showsOrphanSweep;
     private BooleanSupplier isCollected = () -> false;
     private @Nullable CompletableFuture<Void> image;
     private @Nullable RemainingCopies copies;
@@ -104,7 +110,7 @@ final class PurgeRun {
     // Guarded by this.
     private @Nullable ManualCompaction compaction;
     private long request;
-    private boolean isCancelled;
+    private volatile boolean isCancelled;
 
     PurgeRun(Node node, PurgeSurroundings surroundings, PastTime begun) {
         this.node = node;
@@ -112,6 +118,7 @@ final class PurgeRun {
         this.surroundings = surroundings;
         this.begun = begun;
         this.keyspace = context.keyspace();
+        this.temporaryKeys = new TemporaryKeys(keyspace, this::throwIfStopped);
         this.waitingSinceMillis = context.clock().monotonicMillis();
     }
 
@@ -125,8 +132,11 @@ final class PurgeRun {
         forgetCompaction();
     }
 
-    private synchronized boolean isCancelled() {
-        return isCancelled;
+    /** Ends a step that reads for a long time. */
+    private void throwIfStopped() {
+        if (isCancelled || isKeyspaceReplaced() || node.isClosed().getAsBoolean()) {
+            throw new CancellationException();
+        }
     }
 
     private synchronized void forgetCompaction() {
@@ -140,15 +150,18 @@ final class PurgeRun {
         context.onRelocation(null);
         forgetCompaction();
         image = null;
-        receivedOffset = isKeyspaceReplaced() ? -1 : receivedOffset;
-        keyspace = context.keyspace();
+        if (isKeyspaceReplaced()) {
+            receivedOffset = -1;
+            keyspace = context.keyspace();
+            temporaryKeys = new TemporaryKeys(keyspace, this::throwIfStopped);
+        }
         next = 0;
         waitingSinceMillis = context.clock().monotonicMillis();
     }
 
     /** Takes the steps that are possible now. */
     PurgeStatus advance() throws IOException {
-        while (end == null && !isCancelled()) {
+        while (end == null && !isCancelled) {
             if (isKeyspaceReplaced()
                     || (lacksDeletions
                             && next == steps.size() - 1
@@ -218,8 +231,11 @@ final class PurgeRun {
         byte[] later = SystemRows.expiry(millis, 0, SystemRows.EMPTY);
         try (RowCursor due = keyspace.store().cursor(Family.EXPIRES, SystemRows.EMPTY, later, ReadMode.DISK)) {
             due.seekToFirst();
-            return due.valid() ? brief("expired keys") : DONE;
+            if (due.valid()) {
+                return brief("expired keys");
+            }
         }
+        return temporaryKeys.remain() ? brief("temporary key") : DONE;
     }
 
     private List<Obstacle> sealWal() throws IOException {
@@ -239,9 +255,16 @@ final class PurgeRun {
     }
 
     private List<Obstacle> eraseRemnants() {
-        if (!Objects.requireNonNull(remnants).advance()) {
-            return working("scan of the keys");
+        showsOrphanSweep = false;
+        return Objects.requireNonNull(remnants).advance() ? DONE : working("scan of the keys");
+    }
+
+    private List<Obstacle> removeOrphans() throws IOException {
+        if (!showsOrphanSweep) { // INFO names the sweep while it runs.
+            showsOrphanSweep = true;
+            return working("check of the rows");
         }
+        new OrphanSweep(context, keyspace, node.data().checkpoint("purge"), this::throwIfStopped).run();
         isCollected = node.collector().completion();
         node.wake().run();
         return DONE;

@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.entry.IndexDefinition;
+import io.cairn.engine.maintenance.PurgeParticipant.Duration;
 import io.cairn.engine.maintenance.PurgeParticipant.Obstacle;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.server.command.search.SearchEngine;
@@ -51,7 +52,9 @@ final class SearchModule implements AutoCloseable {
     }
 
     List<Obstacle> purge(long offset) throws IOException {
-        return indexes.purge(offset);
+        return queries.purgeCursors(offset)
+                ? indexes.purge(offset)
+                : List.of(new Obstacle("search cursor", Duration.BRIEF));
     }
 
     long cacheBytes() {

@@ -7,8 +7,14 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The element rows of one value while its consistency is checked. A check throws a {@link CorruptStoreException} at the
@@ -20,6 +26,12 @@ public final class CheckedRows {
     private final RowView view;
     private final long version;
     private long orphans;
+    private @Nullable Naming naming;
+
+    /** The place of a row. */
+    public record Row(Family family, ByteBuffer key) {}
+
+    private record Naming(Set<Row> used, List<Row> unused) {}
 
     public CheckedRows(RowView view, long version) {
         this.view = view;
@@ -63,16 +75,47 @@ public final class CheckedRows {
         }
     }
 
-    /** Counts rows that the value does not use. */
-    public void orphaned(long rows) {
+    /** Makes the check name the unused rows, which takes heap, and returns the list that it fills. */
+    public List<Row> namingOrphans() {
+        naming = new Naming(new HashSet<>(), new ArrayList<>());
+        return naming.unused();
+    }
+
+    /** Counts a row that the value does not use. */
+    public void orphaned(Family family, byte[] key) {
+        orphans++;
+        if (naming != null) {
+            naming.unused().add(new Row(family, ByteBuffer.wrap(key)));
+        }
+    }
+
+    /** Notes a row that the value uses, for {@link #orphanedBesidesUsed}. */
+    public void used(Family family, byte[] key) {
+        if (naming != null) {
+            naming.used().add(new Row(family, ByteBuffer.wrap(key)));
+        }
+    }
+
+    /** Counts the given number of unused rows: those from a key onward that have not been noted as {@link #used}. */
+    public void orphanedBesidesUsed(long rows, Family family, byte[] from) {
         orphans += rows;
+        if (naming != null && rows > 0) {
+            try (RowCursor cursor = cursor(family, from)) {
+                for (; cursor.valid(); cursor.next()) {
+                    Row row = new Row(family, ByteBuffer.wrap(cursor.key()));
+                    if (!naming.used().contains(row)) {
+                        naming.unused().add(row);
+                    }
+                }
+            }
+        }
     }
 
     /** Counts all rows in a column family that this type of value does not use. */
     public void expectNone(Family family) {
         try (RowCursor cursor = cursor(family)) {
             for (; cursor.valid(); cursor.next()) {
-                orphans++;
+                orphaned(family, cursor.key());
             }
         }
     }

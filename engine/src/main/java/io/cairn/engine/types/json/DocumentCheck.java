@@ -1,5 +1,6 @@
 package io.cairn.engine.types.json;
 
+import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowCursor;
@@ -29,15 +30,17 @@ final class DocumentCheck {
             for (; cursor.valid(); cursor.next()) {
                 stored++;
             }
-            DocumentCheck check = new DocumentCheck(Document.open(DocumentRows.readOnly(key -> get(cursor, key)), row));
+            DocumentCheck check =
+                    new DocumentCheck(Document.open(DocumentRows.readOnly(key -> get(rows, cursor, key)), row));
             check.all();
             CheckedRows.require(check.usedRows <= stored, "two values share a row");
-            rows.orphaned(stored - check.usedRows);
+            rows.orphanedBesidesUsed(stored - check.usedRows, Family.ROWS, SystemRows.versionStart(rows.version()));
         }
         rows.expectNone(Family.SCORES);
     }
 
-    private static byte @Nullable [] get(RowCursor cursor, byte[] key) {
+    private static byte @Nullable [] get(CheckedRows rows, RowCursor cursor, byte[] key) {
+        rows.used(Family.ROWS, key);
         cursor.seek(key);
         return cursor.valid() && Arrays.equals(cursor.key(), key) ? cursor.value() : null;
     }

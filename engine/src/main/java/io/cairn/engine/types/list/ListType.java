@@ -104,7 +104,7 @@ public enum ListType implements CollectionType {
     /** Counts the rows before a key as orphaned, and returns whether the key exists. */
     private static boolean skipTo(RowCursor cursor, byte[] key, CheckedRows rows) {
         for (; cursor.valid() && Arrays.compareUnsigned(cursor.key(), key) < 0; cursor.next()) {
-            rows.orphaned(1);
+            rows.orphaned(Family.ROWS, cursor.key());
         }
         return cursor.valid() && Arrays.equals(cursor.key(), key);
     }

@@ -23,6 +23,9 @@ public final class ValueCommands {
     private static final Pattern TEMPORARY_START = Pattern.compile("\\{[0-9]+}[0-9a-f-]{36}:");
     private static final int TEMPORARY_START_BYTES = 64;
 
+    /** The start of the names under which {@code cairn load} assembles values. A number and a closing brace follow. */
+    public static final String LOAD_NAME_START = "cairn:load:{";
+
     /** The field and the value of a stream entry that exists only until other commands have referred to its ID. */
     public static final List<byte[]> PLACEHOLDER = List.of(new byte[0], new byte[0]);
 

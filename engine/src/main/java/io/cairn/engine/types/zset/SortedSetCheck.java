@@ -65,7 +65,7 @@ final class SortedSetCheck {
         for (; scores.valid(); scores.next()) {
             nodes--;
         }
-        rows.orphaned(-nodes);
+        rows.orphanedBesidesUsed(-nodes, Family.SCORES, end);
     }
 
     private void add(int times, double score, byte[] rowKey) {
@@ -83,6 +83,7 @@ final class SortedSetCheck {
             node = new ScoreNode(cursor.value());
         }
         nodes++;
+        rows.used(Family.SCORES, key);
         if (node.level() >= parentLevel || node.entries() < 1) {
             return -1;
         }

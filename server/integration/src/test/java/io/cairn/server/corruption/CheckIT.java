@@ -41,6 +41,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -448,6 +449,57 @@ class CheckIT {
                 warning: key "set": the value does not use 1 of its rows
                 warning: key "gone": the expiry index has an outdated entry for it
                 """);
+    }
+
+    @Test
+    void aPurgeRemovesEveryKindOfOrphanedRowAndNothingElse() throws IOException {
+        copy("rocksdb");
+        List<String> values = List.of("list", "zset", "set", "json", "text");
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            client.succeed(
+                    "JSON.SET",
+                    "json",
+                    "$",
+                    IntStream.range(0, 3000)
+                            .mapToObj(i -> "\"f" + i + "\":[" + i + "]")
+                            .collect(Collectors.joining(",", "{", "}")));
+            client.succeed("SET", "long", "v".repeat(3000));
+            client.succeed("ZRANK", "zset", "member500");
+        }
+        change(rows -> {
+            rows.putMeta(0, "blob", rows.meta("packed"));
+            rows.putMeta(0, "long", rows.meta("packed"));
+            rows.putMeta(1 << 20, "lost", rows.meta("hash")); // Its version stays in use.
+            rows.batch.put(Family.EXPIRES, rows.expiry(FUTURE, "gone"), SystemRows.EMPTY);
+            for (String key : values.subList(0, 4)) {
+                byte[] last = ByteBuffer.allocate(24)
+                        .putLong(rows.version(key))
+                        .putLong(-1)
+                        .putLong(-1)
+                        .array();
+                rows.batch.put(key.endsWith("set") ? Family.SCORES : Family.ROWS, last, new byte[] {1});
+            }
+        });
+        requireReport(0, "errors=0 warnings=8 ", "unused value row");
+        try (RunningServer server = RunningServer.start("--dir", data.toString());
+                RespClient client = new RespClient(server.port())) {
+            Files.delete(data.resolve("dump.rdb"));
+            List<String> before = dumps(client, values);
+            client.succeed("COMPACT", "PURGE");
+            Await.awaitText("purge_status:ok", () -> client.text("INFO", "persistence"));
+            assertEquals(before, dumps(client, values));
+            assertEquals(2, client.list("LRANGE", "long", 0, -1).size());
+        }
+        requireReport(0, "errors=0 warnings=0 keys=12 ");
+    }
+
+    private static List<String> dumps(RespClient client, List<String> keys) throws IOException {
+        List<String> dumps = new ArrayList<>();
+        for (String key : keys) {
+            dumps.add(Arrays.toString((byte[]) client.succeed("DUMP", key)));
+        }
+        return dumps;
     }
 
     @Test

@@ -705,8 +705,14 @@ final class ServerLoadIT {
         assertFails(load(port, args), "may not run SWAPDB");
         assertEquals("0", in(target, 1, "DBSIZE"));
         target.text("ACL", "SETUSER", "loader", "+swapdb");
-        assertFails(load(port, args), "the key key:0 was not loaded");
-        target.text("ACL", "SETUSER", "loader", "~key:*");
+        assertFails(load(port, args), "may not run SWAPDB, which needs ~*");
+        assertFails(
+                load(
+                        port,
+                        Stream.concat(Stream.of(args).limit(7), Stream.of("--db", 2, args[11]))
+                                .toArray()),
+                "the key key:0 was not loaded");
+        target.text("ACL", "SETUSER", "loader", "~*");
         load(port, args).exited(0);
         assertSwappedOnce(target, 10);
     }

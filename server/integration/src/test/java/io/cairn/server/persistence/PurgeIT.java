@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.types.spi.ValueCommands;
 import io.cairn.platform.Switch;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.nodes.CrashingServer;
@@ -26,6 +27,7 @@ import io.cairn.testing.server.RunningServer;
 import io.cairn.wal.Pin;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -52,7 +54,7 @@ final class PurgeIT {
     private static final String[] UNCOMPRESSED = {
         "--rocksdb-compression", "none", "--rdbcompression", "no", "--save", "", "--shutdown-timeout", "0"
     };
-    private static final int PURGE_STEPS = 9;
+    private static final int PURGE_STEPS = 10;
     private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     @RegisterExtension
@@ -119,6 +121,45 @@ final class PurgeIT {
     private static void flush(Node node) throws IOException {
         node.text("BGREWRITEAOF");
         node.awaitReply("rdb_bgsave_in_progress:0", "INFO", "persistence");
+    }
+
+    @Test
+    void leavesNothingInCursorsLogsOrTemporaryKeys() throws IOException {
+        Node node = node().start();
+        byte[] part = ValueCommands.temporaryName("t:large".getBytes(StandardCharsets.US_ASCII));
+        try (RespClient client = node.connect();
+                RespClient other = node.connect()) {
+            client.succeed("FT.CREATE", "people", "PREFIX", 1, "t:", "SCHEMA", "card", "TEXT", "SORTABLE");
+            for (int i = 0; i < 3; i++) {
+                client.succeed("HSET", "t:" + i, "card", GONE + i);
+            }
+            Object cursor = client.list("FT.AGGREGATE", "people", "*", "SORTBY", 1, "@card", "WITHCURSOR", "COUNT", 1)
+                    .get(1);
+            other.succeed("ACL", "SETUSER", "other", "on", "nopass", "+get");
+            other.succeed("AUTH", "other", "");
+            other.call("GET", GONE);
+            client.succeed("HOTKEYS", "START", "METRICS", 1, "CPU");
+            client.call("GET", GONE);
+            client.succeed("HOTKEYS", "STOP");
+            assertTrue(node.text("ACL", "LOG").contains(GONE)
+                    && node.text("HOTKEYS", "GET").contains(GONE));
+            client.succeed("MSET", part, GONE, "cairn:load:{0}", GONE, "{17}:kept", 1, "cairn:load", 1);
+            client.succeed("DEL", "t:0", "t:1", "t:2");
+
+            client.succeed("COMPACT", "PURGE");
+            awaitObstacle(node, "temporary key");
+            client.succeed("DEL", "cairn:load:{0}");
+            assertEquals(0, purgedTime(node));
+            CommandRun.of("delete", "-p", node.port(), "--yes", "--match", "{*}????????-????-????-????-????????????:*")
+                    .exited(0);
+            awaitPurged(node);
+
+            assertEquals(Set.of(), Markers.filesWith(GONE, node.directory()));
+            assertTrue(client.call("FT.CURSOR", "READ", "people", cursor) instanceof RespClient.Failure);
+            assertEquals(List.of(), client.list("ACL", "LOG"));
+            assertFalse(Endpoint.format(client.call("HOTKEYS", "GET")).contains(GONE));
+            assertEquals("2", node.text("DBSIZE"));
+        }
     }
 
     @ParameterizedTest

@@ -30,7 +30,7 @@ final class LoadMarker {
     static final String KEY = "cairn:load";
 
     /** The temporary name of a large value outside a cluster. */
-    static final String PART = KEY + ":{0}";
+    static final String PART = ValueCommands.LOAD_NAME_START + "0}";
 
     private static final byte[] KEY_BYTES = ascii(KEY);
     private static final Pattern RESERVED = Pattern.compile(KEY + "(:\\{[0-9]+})?");
@@ -43,7 +43,8 @@ final class LoadMarker {
     private static final String SWAP = """
             for _, command in ipairs({{'SWAPDB', 0, 1}, {'DEL', KEYS[1]}, {'SET', KEYS[1], ''}}) do
                 if not redis.acl_check_cmd(unpack(command)) then
-                    return redis.error_reply('NOPERM the user may not run ' .. command[1])
+                    return redis.error_reply('NOPERM the user may not run ' .. command[1]
+                        .. (command[1] == 'SWAPDB' and ', which needs ~*' or ''))
                 end
             end
             if #ARGV == 0 then

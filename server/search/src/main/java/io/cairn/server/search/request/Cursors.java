@@ -31,6 +31,7 @@ final class Cursors {
         private long heapBytes;
         private long usedNanos;
         private boolean isBusy;
+        private boolean isOutdated;
 
         private Cursor(
                 long id, IndexDefinition definition, @Nullable Index index, Aggregation aggregation, long fixedBytes) {
@@ -46,6 +47,7 @@ final class Cursors {
     private final SecureRandom random = new SecureRandom();
     private final Clock clock;
     private final HeapAccount heap;
+    private long purgedOffset = -1;
 
     Cursors(Clock clock, HeapAccount heap) {
         this.clock = clock;
@@ -116,9 +118,27 @@ final class Cursors {
         closeIdle(this::hasExpired);
     }
 
+    /**
+     * Closes the cursors that were open at the first call for a purge, because they can have deleted values. Returns false while
+     * a command uses one of them.
+     */
+    boolean purge(long offset) {
+        synchronized (this) {
+            if (offset != purgedOffset) {
+                purgedOffset = offset;
+                byId.values().forEach(cursor -> cursor.isOutdated = true);
+            }
+        }
+        expire();
+        synchronized (this) {
+            return byId.values().stream().noneMatch(cursor -> cursor.isOutdated);
+        }
+    }
+
     private boolean hasExpired(Cursor cursor) {
         long idleMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - cursor.usedNanos);
-        return idleMillis > cursor.aggregation.plan().maxIdleMillis()
+        return cursor.isOutdated
+                || idleMillis > cursor.aggregation.plan().maxIdleMillis()
                 || (cursor.index != null && cursor.index.isRemoved());
     }
 

@@ -260,6 +260,11 @@ public final class Queries implements SearchEngine, AutoCloseable {
         cursors.expire();
     }
 
+    /** Closes the cursors that can have data that was deleted before a purge's offset. Returns whether none is left. */
+    public boolean purgeCursors(long offset) {
+        return cursors.purge(offset);
+    }
+
     /** Returns the number of open cursors. */
     public int cursors() {
         return cursors.count();
