@@ -15,8 +15,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.SplitRow;
-import io.cairn.engine.types.DataTypes;
-import io.cairn.engine.types.element.CheckedRows;
+import io.cairn.engine.types.UnusedRows;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -155,13 +154,8 @@ final class OrphanSweep {
     }
 
     private void deleteElements(byte @Nullable [] row, RowBatch batch) {
-        if (row == null || !MetaRow.inRows(row)) {
-            return;
+        if (row != null && MetaRow.inRows(row)) {
+            UnusedRows.visit(row, keyspace.store(), batch::delete);
         }
-        CheckedRows rows = new CheckedRows(keyspace.store(), MetaRow.version(row));
-        List<CheckedRows.Row> unused = rows.namingOrphans();
-        DataTypes.of(row).check(row, rows);
-        CheckedRows.requireCount("number of unused rows", rows.orphans(), unused.size());
-        unused.forEach(each -> batch.delete(each.family(), each.key().array()));
     }
 }

@@ -1,6 +1,5 @@
 package io.cairn.engine.maintenance;
 
-import io.cairn.engine.entry.ByteText;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.state.Keyspace;
 import io.cairn.engine.keyspace.state.SystemRows;
@@ -9,6 +8,7 @@ import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.types.spi.ValueCommands;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -23,7 +23,7 @@ import java.util.function.Predicate;
  */
 final class TemporaryKeys {
     private static final int MAX_KEPT = 64;
-    private static final byte[] OF_LOAD = ByteText.bytes(ValueCommands.LOAD_NAME_START);
+    private static final byte[] OF_LOAD = ValueCommands.LOAD_NAME_START.getBytes(StandardCharsets.US_ASCII);
     private static final byte[] TAGGED = {'{'};
 
     private final Keyspace keyspace;

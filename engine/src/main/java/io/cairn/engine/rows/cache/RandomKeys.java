@@ -3,6 +3,7 @@ package io.cairn.engine.rows.cache;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
+import io.cairn.engine.rows.RandomProbe;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.WouldBlockException;

@@ -143,6 +143,13 @@ public final class Call {
         return caller;
     }
 
+    /** Returns the keys that this call of a command ({@code scan}) may reveal without naming them, or null for all. */
+    public @Nullable VisibleKeys visibleKeys(String command) {
+        Caller client = caller();
+        Caller.Principal user = client == null ? null : client.account();
+        return user == null ? null : user.readableKeys(command, args());
+    }
+
     /** Returns false for a replayed command, whose reply is discarded and therefore need not be complete. */
     public boolean needsReply() {
         return caller != null || !batch.mode().isStreaming();

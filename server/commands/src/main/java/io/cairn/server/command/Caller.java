@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public interface Caller {
     /** The ACL user of a client. */
     interface Principal {
-        /** See {@link VisibleKeys#of}. */
+        /** See {@link Call#visibleKeys}. */
         @Nullable
         VisibleKeys readableKeys(String command, byte[][] args);
     }

@@ -11,13 +11,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  */
 public interface VisibleKeys extends Predicate<byte[]> {
-    /** Returns the keys that a call of a command ({@code scan}) may reveal without naming them, or null for all. */
-    static @Nullable VisibleKeys of(Call call, String command) {
-        Caller caller = call.caller();
-        Caller.Principal user = caller == null ? null : caller.account();
-        return user == null ? null : user.readableKeys(command, call.args());
-    }
-
     /** Returns byte strings such that each readable key begins with one of them. */
     List<byte[]> prefixes();
 

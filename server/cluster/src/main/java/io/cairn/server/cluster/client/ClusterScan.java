@@ -129,7 +129,7 @@ final class ClusterScan {
         long step = ScanPosition.step(from, count, size);
         batch.needs().expectRows(Math.min(step, size));
         Parts found = call.parts(0);
-        VisibleKeys readable = VisibleKeys.of(call, "clusterscan");
+        VisibleKeys readable = call.visibleKeys("clusterscan");
         byte[] prefix = readable == null ? new byte[0] : readable.narrow(new byte[0]);
         if (prefix == null) {
             return Reply.array(List.of(END, Reply.array(List.of())));

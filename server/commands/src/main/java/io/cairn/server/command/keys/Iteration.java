@@ -53,7 +53,7 @@ final class Iteration {
     static Reply keys(Call call) {
         CommandBatch batch = call.batch();
         Glob glob = new Glob(call.arg(1));
-        VisibleKeys readable = VisibleKeys.of(call, "keys");
+        VisibleKeys readable = call.visibleKeys("keys");
         byte[] prefix = readable == null ? glob.prefix() : readable.narrow(glob.prefix());
         if (prefix == null) {
             return Reply.array(List.of());
@@ -92,7 +92,7 @@ final class Iteration {
     static Reply scan(Call call) {
         long cursorNumber = ElementScan.cursor(call, 1);
         ScanOptions scan = ScanOptions.ofScan(call);
-        VisibleKeys readable = VisibleKeys.of(call, "scan");
+        VisibleKeys readable = call.visibleKeys("scan");
         if (scan.isComplete() && readable != null && !readable.includeAll(scan.pattern())) {
             throw new CommandException("NOPERM No permissions to read all keys that match the pattern");
         }
@@ -139,7 +139,7 @@ final class Iteration {
 
     static Reply randomkey(Call call) {
         CommandBatch batch = call.batch();
-        VisibleKeys readable = VisibleKeys.of(call, "randomkey");
+        VisibleKeys readable = call.visibleKeys("randomkey");
         if (readable != null) {
             return randomReadable(call, readable);
         }

@@ -1,12 +1,11 @@
-package io.cairn.engine.rows.cache;
+package io.cairn.engine.rows;
 
-import io.cairn.engine.rows.RowCursor;
 import java.util.Arrays;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Picks a random key from ordered rows without counting them. Used while the {@link KeySample} is incomplete.
+ * Picks a random key from ordered rows without counting them. It serves where there is no sample of the keys.
  *
  * <p>It descends byte by byte, as in a trie: it looks up the first and last key with the current prefix, extends the
  * prefix by the bytes that they share, and draws the next byte at random between theirs. Where keys differ in digits,
