@@ -35,7 +35,10 @@ public sealed interface StreamPart {
     }
 
     /** An entry, with alternating fields and values. */
-    record Entry(StreamId id, byte[][] words) implements StreamPart {}
+    record Entry(StreamId id, byte[][] words) implements StreamPart {
+        /** The heap that a word takes beyond its bytes. */
+        public static final int WORD_BYTES = 28;
+    }
 
     /** The stream's metadata. {@code firstId} is zero if there are no entries. */
     record State(long length, StreamId lastId, StreamId firstId, StreamId maxDeletedId, long entriesAdded, long groups)

@@ -257,7 +257,7 @@ public final class GapCursor implements RowCursor {
     @Override
     public byte[] value() {
         byte[] row = newerRow();
-        return row == null ? older.value() : row;
+        return row == null ? older.value() : LargeRows.found(row);
     }
 
     @Override

@@ -36,6 +36,12 @@ public final class LargeRows {
         }
     }
 
+    /** Returns a row of the write buffer. A large one counts like one from disk, because its reader copies it and outlasts a flush. */
+    public static byte[] found(byte[] row) {
+        reading(row.length);
+        return row;
+    }
+
     /**
      * Returns the length of the one row that {@code read} looks up, or -1 if it does not exist. A small row is read and
      * cached as usual. The read of a large one is abandoned before the copy into the heap.

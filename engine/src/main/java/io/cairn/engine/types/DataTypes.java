@@ -70,14 +70,20 @@ public final class DataTypes {
         return of(row).bytes(row);
     }
 
-    /** Sends a key's value to the sink. */
+    /** Sends a key's value to the sink. It reserves the heap for each large element, and may wait for that. */
     public static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        of(row).drain(db, key, row, view, sink);
+        if (!MetaRow.inRows(row)) {
+            of(row).drain(db, key, row, view, sink);
+            return;
+        }
+        try (ReservedDrain reserved = new ReservedDrain(sink)) {
+            of(row).drain(db, key, row, view, reserved);
+        }
     }
 
     /** Sends a key's value to the sink as the batch sees it. The key's stripe must be held if the value is in rows. */
     public static void drain(CommandBatch batch, int db, byte[] key, byte[] row, EntrySink sink) throws IOException {
-        drain(db, key, row, new BatchElements(batch), sink);
+        of(row).drain(db, key, row, new BatchElements(batch), sink);
     }
 
     /**
@@ -93,7 +99,9 @@ public final class DataTypes {
     /** Sends a value to the sink after {@link #requireAllRows} has succeeded. */
     public static void drainReadable(int db, byte[] key, byte[] row, RowView readable, EntrySink sink)
             throws IOException {
-        of(row).drainReadable(db, key, row, readable, sink);
+        try (ReservedDrain reserved = new ReservedDrain(sink)) {
+            of(row).drainReadable(db, key, row, readable, reserved);
+        }
     }
 
     /**

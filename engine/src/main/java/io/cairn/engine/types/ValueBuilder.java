@@ -5,6 +5,7 @@ import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.NewRows;
 import io.cairn.engine.rows.Family;
@@ -35,6 +36,7 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
 
     private final CommandBatch batch;
     private final long bytes;
+    private long elementBytes;
     private @Nullable NewRows rows;
     private @Nullable CollectionLoader open;
     private byte @Nullable [] row;
@@ -43,6 +45,23 @@ public final class ValueBuilder implements EntrySink, AutoCloseable {
     public ValueBuilder(CommandBatch batch, long bytes) {
         this.batch = batch;
         this.bytes = bytes;
+    }
+
+    /**
+     * Reserves heap for a large element and its row. A small payload may expand to such an element.
+     *
+     * @param length the bytes of the element so far, or 0 once it has been added. Its row then stays reserved, unless it has
+     *     gone to an SST file
+     */
+    public void reserveForElement(long length) {
+        BatchNeeds needs = batch.needs();
+        if (length > 0) {
+            needs.requireHeap(2 * (length - elementBytes));
+        } else {
+            long releasedBytes = rows != null && rows.isIngested() ? 2 * elementBytes : elementBytes;
+            needs.heldBytes(Math.max(0, needs.heldBytes() - releasedBytes));
+        }
+        elementBytes = length;
     }
 
     @Override

@@ -2,7 +2,6 @@ package io.cairn.replication.replica;
 
 import io.cairn.engine.directory.Staging;
 import io.cairn.platform.files.LocalFiles;
-import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.chunk.Chunk;
 import io.cairn.snapshot.chunk.ChunkDecoder;
 import io.cairn.snapshot.chunk.ChunkParser;
@@ -40,7 +39,6 @@ final class SegmentLoader implements ChunkTarget {
     private final StagingTasks tasks;
     private final Outcome outcome;
     private final int threadsMax;
-    private final LargeElements largeElements;
 
     /** Held while segments are committed, and taken before this object's monitor. */
     private final Object committing = new Object();
@@ -67,8 +65,6 @@ final class SegmentLoader implements ChunkTarget {
         this.nextCommit = firstSegment;
         this.outcome = outcome;
         this.threadsMax = staging.parallelism();
-        this.largeElements = new LargeElements(
-                HeapLimit.heapBytes(), context.engine().context().settings().maxHeapBytes(), threadsMax);
     }
 
     @Override
@@ -135,14 +131,12 @@ final class SegmentLoader implements ChunkTarget {
             try (Staging.Part part = segment.start().isInVersionOrder()
                     ? staging.unorderedPart(segment.number())
                     : staging.part(segment.number(), note.snapshot().hasSlots(), decoder::checkOrder)) {
-                decoder.decode(part.sink(), context.settings().get().databases(), largeElements);
+                decoder.decode(part.sink(), context.settings().get().databases());
                 if (!parser.position().encode().equals(segment.end().encode())) {
                     throw new IOException("file " + segment.file() + " was truncated");
                 }
                 part.flush();
                 return part;
-            } finally {
-                largeElements.release();
             }
         }
     }

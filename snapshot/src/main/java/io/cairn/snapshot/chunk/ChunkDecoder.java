@@ -53,8 +53,8 @@ public final class ChunkDecoder {
     }
 
     /** Sends all keys to a sink, which must call {@link #checkOrder} for each unless they are in version order. */
-    public void decode(EntrySink sink, int databases, RdbReadOptions.Heap heap) throws IOException {
-        RdbReader reader = new RdbReader(this::read, new RdbReadOptions(databases, false, false, BUFFER_BYTES, heap));
+    public void decode(EntrySink sink, int databases) throws IOException {
+        RdbReader reader = new RdbReader(this::read, new RdbReadOptions(databases, false, false, BUFFER_BYTES));
         reader.read(sink, RdbEvents.NONE);
         if (!isAtTrailer || data.hasRemaining() || reader.rest().hasRemaining()) {
             throw new CorruptChunkException("the data contains the end of an RDB stream");

@@ -4,15 +4,18 @@ import io.cairn.engine.directory.Checkpoint;
 import io.cairn.engine.directory.KeyRange;
 import io.cairn.engine.directory.KeyScan;
 import io.cairn.engine.directory.SortQuota;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.types.SequentialValues;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,7 +123,12 @@ public final class ChunkSource implements AutoCloseable {
             }
         }
         if (keys != null) {
-            encoder.encode(checkpoint, keys, start, range);
+            LongConsumer outer = LargeRows.ask(_ -> range.awaitFirst());
+            try {
+                encoder.encode(checkpoint, keys, start, range);
+            } finally {
+                LargeRows.ask(outer);
+            }
         } else if (start.space() < 0) {
             encoder.encodePreamble(checkpoint, start, range);
         } else {
@@ -201,6 +209,22 @@ public final class ChunkSource implements AutoCloseable {
         @Override
         public void requireOpen() throws IOException {
             ChunkSource.this.requireOpen();
+        }
+
+        /**
+         * Only the range that is being sent may reserve heap for a large element. A later one would hold it until its turn,
+         * while an earlier one waits for it.
+         */
+        void awaitFirst() {
+            synchronized (ChunkSource.this) {
+                try {
+                    for (requireOpen(); ranges.peek() != this; requireOpen()) {
+                        await();
+                    }
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
         }
 
         void complete() {

@@ -1,14 +1,25 @@
 package io.cairn.snapshot.rdb;
 
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
-/** Builds a listpack (see {@link Listpack}). As in Redis, canonical decimal strings are stored as integers. */
+/**
+ * Builds a listpack (see {@link Listpack}). As in Redis, canonical decimal strings are stored as integers. A long listpack
+ * consists of parts, and refers to its long strings, so that it is never copied as a whole.
+ */
 final class ListpackBuilder {
     private static final int HEADER = 6;
     private static final int UNKNOWN_COUNT = 0xFFFF;
 
+    private static final int FIRST_BYTES = 1024;
+    private static final int PART_BYTES = 64 << 10;
+
     private final BackLength backLength;
-    private byte[] blob = new byte[1024];
+    private final List<byte[]> parts = new ArrayList<>(); // they precede the blob
+    private byte[] blob = new byte[FIRST_BYTES];
     private int at = HEADER;
     private int entries;
     private long nonPortableEntries;
@@ -22,8 +33,8 @@ final class ListpackBuilder {
         return nonPortableEntries;
     }
 
-    /** Starts a new, empty listpack. */
-    void clear() {
+    private void clear() {
+        parts.clear();
         at = HEADER;
         entries = 0;
     }
@@ -35,7 +46,7 @@ final class ListpackBuilder {
             return;
         }
         int length = text.length;
-        ensureCapacity(length + 10);
+        ensureCapacity(length < PART_BYTES ? length + 10 : 10);
         int from = at;
         if (length < 64) {
             blob[at++] = (byte) (0x80 | length);
@@ -46,9 +57,15 @@ final class ListpackBuilder {
             blob[at++] = (byte) 0xF0;
             putLittleEndian(length, 4);
         }
-        System.arraycopy(text, 0, blob, at, length);
-        at += length;
-        putBackLength(at - from);
+        int dataBytes = at - from + length;
+        if (length < PART_BYTES) {
+            System.arraycopy(text, 0, blob, at, length);
+            at += length;
+        } else {
+            endPart();
+            parts.add(text);
+        }
+        putBackLength(dataBytes);
     }
 
     void add(long number) {
@@ -93,19 +110,41 @@ final class ListpackBuilder {
     }
 
     private void ensureCapacity(int bytes) {
+        if (at >= PART_BYTES) {
+            endPart();
+        }
         if (blob.length - at < bytes + 1) {
             blob = Arrays.copyOf(blob, Math.max(blob.length * 2, at + bytes + 1));
         }
     }
 
-    /** Returns a copy of the finished listpack. */
-    byte[] build() {
-        int end = at;
-        blob[end] = (byte) 0xFF;
+    private void endPart() {
+        parts.add(Arrays.copyOf(blob, at));
         at = 0;
-        putLittleEndian(end + 1L, 4);
-        putLittleEndian(Math.min(entries, UNKNOWN_COUNT), 2);
-        at = end;
-        return Arrays.copyOf(blob, end + 1);
+    }
+
+    /** Ends the listpack, and returns its parts. */
+    List<byte[]> finish() {
+        blob[at++] = (byte) 0xFF;
+        endPart();
+        ByteBuffer.wrap(parts.getFirst())
+                .order(ByteOrder.LITTLE_ENDIAN)
+                .putInt(length(parts))
+                .putShort((short) Math.min(entries, UNKNOWN_COUNT));
+        List<byte[]> all = List.copyOf(parts);
+        clear();
+        return all;
+    }
+
+    private static int length(List<byte[]> parts) {
+        return Math.toIntExact(parts.stream().mapToLong(part -> part.length).sum());
+    }
+
+    /** Ends the listpack, and returns a copy of it. */
+    byte[] build() {
+        List<byte[]> all = finish();
+        ByteBuffer whole = ByteBuffer.allocate(length(all));
+        all.forEach(whole::put);
+        return whole.array();
     }
 }

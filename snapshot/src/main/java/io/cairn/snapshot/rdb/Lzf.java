@@ -1,6 +1,5 @@
 package io.cairn.snapshot.rdb;
 
-import io.cairn.engine.rows.LargeRows;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -147,7 +146,7 @@ final class Lzf {
         if (actual != length || length > RdbSource.MAX_STRING) {
             throw new BadEncodingException("compressed string of " + actual + " bytes declares length=" + length);
         }
-        LargeRows.reading((int) length); // a short input may expand greatly
+
         byte[] output = new byte[(int) length];
         int out = 0;
         int in = 0;

@@ -1,7 +1,5 @@
 package io.cairn.snapshot.rdb;
 
-import java.io.IOException;
-
 /**
  * The settings of an {@link RdbReader}.
  *
@@ -11,21 +9,11 @@ import java.io.IOException;
  * @param checksum whether to verify the checksum; a stream without one is accepted
  * @param skipUnsupported whether arrays and module values are skipped and logged instead of refused
  * @param bufferBytes size of the read buffer
- * @param heap is asked before a key or an element of more than a megabyte is read into the heap
  */
-public record RdbReadOptions(int databases, boolean checksum, boolean skipUnsupported, int bufferBytes, Heap heap) {
-    /** Controls the heap that a reader uses. */
-    @FunctionalInterface
-    public interface Heap {
-        /** Permits everything. */
-        Heap UNLIMITED = bytes -> {};
-
-        /** Returns when a string of this length may be read, or throws if it may not. */
-        void reserve(long bytes) throws IOException;
-    }
+public record RdbReadOptions(int databases, boolean checksum, boolean skipUnsupported, int bufferBytes) {
 
     /** The defaults: 16 databases, with checksum verification. */
-    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, false, 256 << 10, Heap.UNLIMITED);
+    public static final RdbReadOptions DEFAULT = new RdbReadOptions(16, true, false, 256 << 10);
 
     /** Validates the ranges. */
     public RdbReadOptions {
@@ -36,21 +24,21 @@ public record RdbReadOptions(int databases, boolean checksum, boolean skipUnsupp
 
     /** Returns a copy with the given number of databases. */
     public RdbReadOptions withDatabases(int count) {
-        return new RdbReadOptions(count, checksum, skipUnsupported, bufferBytes, heap);
+        return new RdbReadOptions(count, checksum, skipUnsupported, bufferBytes);
     }
 
     /** Returns a copy with checksum verification enabled or disabled. */
     public RdbReadOptions withChecksum(boolean verify) {
-        return new RdbReadOptions(databases, verify, skipUnsupported, bufferBytes, heap);
+        return new RdbReadOptions(databases, verify, skipUnsupported, bufferBytes);
     }
 
     /** Returns a copy with the given buffer size. */
     public RdbReadOptions withBufferBytes(int bytes) {
-        return new RdbReadOptions(databases, checksum, skipUnsupported, bytes, heap);
+        return new RdbReadOptions(databases, checksum, skipUnsupported, bytes);
     }
 
     /** Returns a copy that skips or refuses arrays and module values. */
     public RdbReadOptions withSkipUnsupported(boolean skip) {
-        return new RdbReadOptions(databases, checksum, skip, bufferBytes, heap);
+        return new RdbReadOptions(databases, checksum, skip, bufferBytes);
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.rows.ElementHeap;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
@@ -17,6 +18,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,6 +37,7 @@ import org.slf4j.LoggerFactory;
  *       stream. Either exactly that many elements follow or an exception is thrown.
  *   <li>Duplicates are detected among the first 262,144 elements of a collection. Later duplicates, and duplicate keys,
  *       are left to the code that stores them.
+ *   <li>An element is read into the heap under an {@link ElementHeap}, and one that is too large for that is refused.
  *   <li>Empty collections are skipped. Expired keys are passed on like any other. Auxiliary module data is skipped with
  *       a warning.
  * </ul>
@@ -88,12 +91,26 @@ public final class RdbReader {
      * @throws IOException if the input or the sink throws it
      */
     public long read(EntrySink sink, RdbEvents events) throws IOException {
+        try (ElementHeap heap = new ElementHeap()) {
+            source.reportHeapTo(bytes -> {
+                if (bytes == 0) {
+                    heap.release();
+                } else {
+                    heap.cover(bytes);
+                }
+            });
+            return readAll(sink, events);
+        }
+    }
+
+    private long readAll(EntrySink sink, RdbEvents events) throws IOException {
         version = readHeader();
         events.version(version);
         ValueReader values = new ValueReader(source, sink, version, templates);
         long expireAtMillis = -1;
         KeyAccess access = null;
         while (true) {
+            source.release();
             int opcode = source.unsignedByte();
             if (version < RdbCodes.FIRST_WITH_CHECKSUM
                     && opcode < RdbCodes.OPCODE_EXPIRETIME_MS
@@ -169,15 +186,18 @@ public final class RdbReader {
      * Reads the type and value of a DUMP payload instead of a stream, and passes them to the sink as a key with an empty name.
      *
      * @param payloadVersion the version in the payload's footer
+     * @param heap receives the length of each large element before that is read, and 0 after it
      * @return the number of bytes consumed
      */
-    public long readValue(int payloadVersion, EntrySink sink) throws IOException {
+    public long readValue(int payloadVersion, EntrySink sink, LongConsumer heap) throws IOException {
+        source.reportHeapTo(heap);
         version = payloadVersion;
         int type = source.unsignedByte();
         if (type >= RdbCodes.FIRST_OPCODE) {
             throw unknownOpcode(type);
         }
         value(type, new byte[0], new ValueReader(source, sink, version, templates), -1, RdbEvents.NONE);
+        source.release();
         return source.position();
     }
 

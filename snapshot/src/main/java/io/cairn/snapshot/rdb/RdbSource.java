@@ -2,6 +2,8 @@ package io.cairn.snapshot.rdb;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ModuleValue;
+import io.cairn.engine.rows.ElementHeap;
+import io.cairn.engine.rows.LargeRows;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +13,7 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 
 /**
  * Decodes the primitives of an RDB stream: numbers, lengths and strings.
@@ -40,7 +43,7 @@ final class RdbSource {
 
     private final RdbInput input;
     private final boolean checksum;
-    private final RdbReadOptions.Heap heap;
+
     private final byte[] buffer;
 
     /** The stream position of the start of the buffer. */
@@ -51,11 +54,13 @@ final class RdbSource {
     private int summedTo;
     private long crc;
     private boolean isPortable = true;
+    private LongConsumer heap = bytes -> {};
+    private long heldBytes; // of the large strings since the last release
 
     RdbSource(RdbInput input, RdbReadOptions options) {
         this.input = input;
         this.checksum = options.checksum();
-        this.heap = options.heap();
+
         this.buffer = new byte[options.bufferBytes()];
     }
 
@@ -177,6 +182,47 @@ final class RdbSource {
         return first == RdbCodes.LENGTH_64_BIT ? longBigEndian() : length(first);
     }
 
+    /** Sets the receiver of the bytes that the large strings of the current element take, which is 0 after the element. */
+    void reportHeapTo(LongConsumer receiver) {
+        heap = receiver;
+    }
+
+    /** Signals that the strings that have been read are no longer referenced. */
+    void release() {
+        if (heldBytes > 0) {
+            heldBytes = 0;
+            heap.accept(0);
+        }
+    }
+
+    /** Reserves heap for a part of the current element, if that part is large. */
+    void reserve(long bytes) throws IOException {
+        if (bytes > LargeRows.THRESHOLD_BYTES) {
+            heldBytes += bytes;
+            if (heldBytes > ElementHeap.MAX_BYTES) {
+                throw new ElementTooLargeException(heldBytes, position());
+            }
+            heap.accept(heldBytes);
+        }
+    }
+
+    /** Reads a string into the heap. A length beyond the limit is verified first, because it may only be corrupt. */
+    private byte[] whole(boolean isCompressed, long bytes, long length) throws IOException {
+        if (length > MAX_STRING) {
+            throw corrupt("string of " + length + " bytes");
+        }
+        long largest = Math.max(bytes, length);
+        if (largest > ElementHeap.MAX_BYTES - heldBytes) {
+            stream(isCompressed, bytes, length).transferTo(OutputStream.nullOutputStream());
+        }
+        reserve(largest);
+        try {
+            return isCompressed ? Lzf.decompress(bytes(bytes), length) : bytes(bytes);
+        } catch (BadEncodingException e) {
+            throw corrupt(e.what());
+        }
+    }
+
     /** Reads a string in any of its encodings. */
     byte[] string() throws IOException {
         return string(unsignedByte());
@@ -184,7 +230,8 @@ final class RdbSource {
 
     private byte[] string(int first) throws IOException {
         if (first < 0xC0) {
-            return bytes(length(first));
+            long length = length(first);
+            return whole(false, length, length);
         }
         switch (first & 0x3F) {
             case RdbCodes.STRING_INT8 -> {
@@ -198,7 +245,7 @@ final class RdbSource {
                 return DecimalText.text(intLittleEndian());
             }
             case RdbCodes.STRING_LZF -> {
-                return compressed(length(), length());
+                return whole(true, length(), length());
             }
             default -> throw corrupt("string begins with byte " + first);
         }
@@ -227,7 +274,7 @@ final class RdbSource {
         long bytes = isCompressed ? length() : length(first);
         long length = isCompressed ? length() : bytes;
         if (length <= EntrySink.LONG_STRING_BYTES) {
-            sink.string(db, key, expireAtMillis, isCompressed ? compressed(bytes, length) : bytes(bytes));
+            sink.string(db, key, expireAtMillis, whole(isCompressed, bytes, length));
             return;
         }
         if (length > MAX_STRING) {
@@ -286,16 +333,6 @@ final class RdbSource {
         }
     }
 
-    private byte[] compressed(long compressedBytes, long length) throws IOException {
-        reserve(length);
-        byte[] bytes = bytes(compressedBytes);
-        try {
-            return Lzf.decompress(bytes, length);
-        } catch (BadEncodingException e) {
-            throw corrupt(e.what());
-        }
-    }
-
     /** Skips a string and returns its stored length, which is the compressed length if it is compressed. */
     long skipString() throws IOException {
         int first = unsignedByte();
@@ -328,7 +365,6 @@ final class RdbSource {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
-        reserve(length);
         byte[] bytes = new byte[(int) Math.min(length, FIRST_STEP)];
         int filled = 0;
         while (true) {
@@ -343,12 +379,6 @@ final class RdbSource {
                 return bytes;
             }
             bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * filled));
-        }
-    }
-
-    private void reserve(long length) throws IOException {
-        if (length > FIRST_STEP) {
-            heap.reserve(length);
         }
     }
 

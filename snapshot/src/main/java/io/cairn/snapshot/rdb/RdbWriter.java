@@ -10,9 +10,12 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.entry.StreamId;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.rows.LargeRows;
+import java.io.ByteArrayInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -22,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -183,32 +187,49 @@ public final class RdbWriter implements EntrySink {
         text(value);
     }
 
-    /**
-     * The compressed length precedes the data, so the value is compressed twice instead of being buffered. It is not
-     * compressed if its stream cannot be reset.
-     */
+    /** The value is not compressed if its stream cannot be reset. */
     @Override
     public void longString(int db, byte[] key, long expireAtMillis, int length, InputStream value) throws IOException {
         key(db, key, expireAtMillis, RdbCodes.TYPE_STRING);
-        if (lzf == null || !value.markSupported() || !writeCompressed(lzf, length, value)) {
+        if (!value.markSupported()) {
             plainText(length, value);
+            return;
         }
+        value.mark(length);
+        text(length, () -> {
+            value.reset();
+            return value;
+        });
     }
 
-    private boolean writeCompressed(Lzf compressor, int length, InputStream value) throws IOException {
-        value.mark(length);
-        long compressedBytes = compressor.compress(value, length, (block, count) -> {});
-        value.reset();
-        if (compressedBytes > length - MIN_SAVED) {
-            return false;
+    /** Writes the concatenation of some parts as one string, without copying them together. */
+    void text(List<byte[]> parts) throws IOException {
+        if (parts.size() == 1) {
+            text(parts.getFirst());
+            return;
         }
-        code(0xC0 | RdbCodes.STRING_LZF);
-        length(compressedBytes);
-        length(length);
-        if (compressor.compress(value, length, this::raw) != compressedBytes) {
+        text(
+                Math.toIntExact(parts.stream().mapToLong(part -> part.length).sum()),
+                () -> new SequenceInputStream(Collections.enumeration(
+                        parts.stream().map(ByteArrayInputStream::new).toList())));
+    }
+
+    /** A long string that can be read more than once. */
+    private interface Rereadable {
+        InputStream open() throws IOException;
+    }
+
+    /** The compressed length precedes the data, so the string is compressed twice instead of being buffered. */
+    private void text(int length, Rereadable text) throws IOException {
+        long compressedBytes = lzf == null ? length : lzf.compress(text.open(), length, (block, count) -> {});
+        if (lzf == null || compressedBytes > length - MIN_SAVED) {
+            plainText(length, text.open());
+            return;
+        }
+        compressedLengths(compressedBytes, length);
+        if (lzf.compress(text.open(), length, this::raw) != compressedBytes) {
             throw new IOException("string changed while it was written");
         }
-        return true;
     }
 
     private void plainText(long length, InputStream value) throws IOException {
@@ -245,6 +266,7 @@ public final class RdbWriter implements EntrySink {
                 if (text.length() > LONG_STRING_BYTES) {
                     plainText(text.length(), text.bytes());
                 } else {
+                    LargeRows.reading((int) text.length());
                     text(text.bytes().readNBytes((int) text.length()));
                 }
             }
@@ -576,6 +598,10 @@ public final class RdbWriter implements EntrySink {
     }
 
     void text(byte[] text) throws IOException {
+        if (text.length > LONG_STRING_BYTES) { // Its compressed form would be a further copy.
+            text(text.length, () -> new ByteArrayInputStream(text));
+            return;
+        }
         if ((text.length <= 11 && number(text))
                 || (text.length > MAX_UNCOMPRESSED && lzf != null && writeCompressed(lzf, text))) {
             return;
@@ -617,17 +643,20 @@ public final class RdbWriter implements EntrySink {
             compressed = new byte[Math.max(limit, 4096)];
         }
         int compressedBytes = compressor.compress(text, compressed, limit);
-        if (compressedBytes == 0) {
-            return false;
+        if (compressedBytes > 0) {
+            compressedLengths(compressedBytes, text.length);
+            raw(compressed, compressedBytes);
         }
-        code(0xC0 | RdbCodes.STRING_LZF);
-        length(compressedBytes);
-        length(text.length);
-        raw(compressed, compressedBytes);
         if (compressed.length > MAX_KEPT) {
             compressed = new byte[0];
         }
-        return true;
+        return compressedBytes > 0;
+    }
+
+    private void compressedLengths(long compressedBytes, int length) throws IOException {
+        code(0xC0 | RdbCodes.STRING_LZF);
+        length(compressedBytes);
+        length(length);
     }
 
     private void raw(byte[] bytes) throws IOException {

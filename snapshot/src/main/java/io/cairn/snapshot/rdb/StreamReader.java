@@ -8,6 +8,7 @@ import io.cairn.snapshot.digest.Fingerprint;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a stream of RDB type 15, 19, 21, 26 or 27. {@link StreamWriter} has the grammar. Type 21 adds an active time for
@@ -54,7 +55,8 @@ final class StreamReader {
         long nodes = source.length();
         sink.begin(db, key, expireAtMillis, ValueType.STREAM, EntrySink.UNKNOWN_COUNT);
         for (long i = 0; i < nodes; i++) {
-            node();
+            send(node());
+            source.release();
         }
         StreamPart.State state = state(type);
         sink.part(state);
@@ -92,7 +94,14 @@ final class StreamReader {
 
     // ---- entries
 
-    private void node() throws IOException, BadEncodingException {
+    private void send(StreamPart.@Nullable Entry entry) throws IOException {
+        if (entry != null) {
+            sink.part(entry);
+        }
+    }
+
+    /** Sends the entries of a node but its last, which the caller sends when the listpack is no longer on the heap. */
+    private StreamPart.@Nullable Entry node() throws IOException, BadEncodingException {
         byte[] id = source.string();
         if (id.length != ID_BYTES) {
             throw new BadEncodingException("stream node with an id of " + id.length + " bytes");
@@ -101,18 +110,24 @@ final class StreamReader {
         Listpack listpack = source.listpack();
         listpack.nextNumber(); // number of live entries
         listpack.nextNumber(); // number of deleted entries
-        byte[][] fields = new byte[count(listpack.nextNumber(), listpack.left())][];
+        int fieldCount = count(listpack.nextNumber(), listpack.left());
+        source.reserve((long) StreamPart.Entry.WORD_BYTES * listpack.left() / 2); // a reservation counts twice
+        byte[][] fields = new byte[fieldCount][];
         for (int i = 0; i < fields.length; i++) {
             fields[i] = listpack.nextElement();
         }
         expectNumber(listpack, 0);
+        StreamPart.Entry last = null;
         while (listpack.left() > 0) {
-            entry(master, fields, listpack);
+            send(last);
+            last = entry(master, fields, listpack);
         }
+        return last;
     }
 
-    /** Reads an entry and passes it to the sink unless it is deleted. */
-    private void entry(StreamId master, byte[][] fields, Listpack listpack) throws IOException, BadEncodingException {
+    /** Reads an entry, and returns null if it is deleted. */
+    private StreamPart.@Nullable Entry entry(StreamId master, byte[][] fields, Listpack listpack)
+            throws IOException, BadEncodingException {
         long flags = listpack.nextNumber();
         if ((flags & ~(DELETED | SAME_FIELDS)) != 0) {
             throw new BadEncodingException("stream entry with flags=" + flags);
@@ -126,7 +141,7 @@ final class StreamReader {
         }
         expectNumber(listpack, same ? pairs + 3 : words.length + 4);
         if ((flags & DELETED) != 0) {
-            return;
+            return null;
         }
         if (pairs == 0) {
             throw new BadEncodingException("stream entry without fields: " + id);
@@ -137,7 +152,7 @@ final class StreamReader {
         firstId = entries == 0 ? id : firstId;
         lastId = id;
         entries++;
-        sink.part(new StreamPart.Entry(id, words));
+        return new StreamPart.Entry(id, words);
     }
 
     private static int count(long stated, int max) throws BadEncodingException {

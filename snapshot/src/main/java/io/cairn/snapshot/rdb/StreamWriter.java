@@ -252,7 +252,7 @@ final class StreamWriter {
     private void writeNode() throws IOException {
         StreamPart.Entry master = node.get(0);
         int fields = master.words().length / 2;
-        listpack.clear();
+
         listpack.add(node.size());
         listpack.add(0);
         listpack.add(fields);
@@ -266,7 +266,7 @@ final class StreamWriter {
         node.clear();
         out.number(ID_BYTES);
         out.id(master.id());
-        out.text(listpack.build());
+        out.text(listpack.finish());
     }
 
     private void entry(StreamPart.Entry master, StreamPart.Entry entry) {

@@ -52,6 +52,7 @@ final class TimedHashReader {
             byte[] field = field(source.string());
             long expiryMillis = expiry == 0 ? NEVER : checked(relative ? first + (expiry - 1) : expiry);
             sink.timedPair(field, source.string(), expiryMillis);
+            source.release();
         }
         sink.end();
         return true;
@@ -89,6 +90,7 @@ final class TimedHashReader {
             byte[] value = source.string();
             long expiry = source.longLittleEndian();
             sink.timedPair(field, value, expiry == NEVER ? NEVER : checked(expiry));
+            source.release();
         }
         sink.end();
         return true;

@@ -5,7 +5,7 @@ package io.cairn.snapshot.rdb;
  *
  * <p><i>Immutable.</i>
  */
-public final class UnsupportedRdbContentException extends RdbException {
+public sealed class UnsupportedRdbContentException extends RdbException permits ElementTooLargeException {
     private static final long serialVersionUID = 1;
 
     UnsupportedRdbContentException(String message, long position) {

@@ -4,11 +4,12 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ModuleId;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** Reads the value of one key in any encoding, and passes key and value to the sink. */
@@ -127,6 +128,7 @@ final class ValueReader {
         sink.begin(db, key, expireAtMillis, ValueType.LIST, count);
         for (long i = 0; i < count; i++) {
             sink.element(source.string());
+            source.release();
         }
         sink.end();
         return true;
@@ -142,6 +144,7 @@ final class ValueReader {
             byte[] member = source.string();
             checkNew(member);
             sink.element(member);
+            source.release();
         }
         sink.end();
         return true;
@@ -157,6 +160,7 @@ final class ValueReader {
             byte[] field = source.string();
             checkNew(field);
             sink.pair(field, source.string());
+            source.release();
         }
         sink.end();
         return true;
@@ -193,6 +197,7 @@ final class ValueReader {
             checkNew(member);
             double score = binary ? Double.longBitsToDouble(source.longLittleEndian()) : textScore();
             sink.scored(member, checkedScore(score));
+            source.release();
         }
         sink.end();
         return true;
@@ -219,15 +224,16 @@ final class ValueReader {
             throws IOException, BadEncodingException {
         long nodes = source.length();
         long spareBytes = HeapLimit.LIST_NODES.bytes();
-        List<Elements> kept = new ArrayList<>();
+        Queue<Elements> kept = new ArrayDeque<>();
         long count = 0;
         long read = 0;
         // The element count is not stored, so nodes are buffered, up to a limit, in order to count them first.
+        // A large node is the last, because the next one may be as large.
         for (; read < nodes && spareBytes > 0; read++) {
             Elements node = node(type);
             if (node.count() > 0) {
                 kept.add(node);
-                spareBytes -= NODE_BYTES + node.blobBytes();
+                spareBytes -= node.blobBytes() > LargeRows.THRESHOLD_BYTES ? spareBytes : NODE_BYTES + node.blobBytes();
                 count += node.count();
             }
         }
@@ -235,10 +241,11 @@ final class ValueReader {
             return false;
         }
         sink.begin(db, key, expireAtMillis, ValueType.LIST, read == nodes ? count : EntrySink.UNKNOWN_COUNT);
-        for (Elements node : kept) {
-            drain(node);
+        while (!kept.isEmpty()) {
+            drain(kept.remove());
         }
         for (; read < nodes; read++) {
+            source.release();
             drain(node(type));
         }
         sink.end();

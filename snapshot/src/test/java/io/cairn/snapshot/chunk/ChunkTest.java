@@ -20,7 +20,6 @@ import io.cairn.engine.rows.UsageClock;
 import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbDialect;
 import io.cairn.snapshot.rdb.RdbOutput;
-import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
 import io.cairn.snapshot.rdb.RdbWriter;
 import io.cairn.testing.Latin1;
@@ -79,8 +78,7 @@ class ChunkTest {
     private static Dump decode(ByteBuffer input) throws IOException {
         ChunkParser parser = new ChunkParser(ChunkPosition.START);
         Dump dump = new Dump();
-        new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(input))
-                .decode(dump, 16, RdbReadOptions.Heap.UNLIMITED);
+        new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(input)).decode(dump, 16);
         assertTrue(parser.position().isEnd());
         return dump;
     }
@@ -249,7 +247,7 @@ class ChunkTest {
         assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Latin1.bytes("k"), 1));
         assertThrows(IllegalArgumentException.class, () -> decoder.checkOrder(Latin1.bytes("z"), 0));
         decoder.checkOrder(Latin1.bytes("l"), 1);
-        assertThrows(CorruptChunkException.class, () -> decoder.decode(new Dump(), 16, RdbReadOptions.Heap.UNLIMITED));
+        assertThrows(CorruptChunkException.class, () -> decoder.decode(new Dump(), 16));
     }
 
     @Test
@@ -318,7 +316,7 @@ class ChunkTest {
             ChunkParser parser = new ChunkParser(ChunkPosition.START);
             try {
                 new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, () -> parser.next(frame))
-                        .decode(new DumpDigest(), 16, RdbReadOptions.Heap.UNLIMITED);
+                        .decode(new DumpDigest(), 16);
             } catch (IOException e) {
                 rejected++;
             }

@@ -19,7 +19,6 @@ import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.snapshot.digest.DumpDiff;
-import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.Latin1;
 import io.cairn.testing.dataset.Dump;
 import java.io.IOException;
@@ -182,8 +181,7 @@ class VersionOrderTest {
                 end = chunk.end(end);
             }
             assertEquals(keys + streams.size(), end.rows(), "no key is sent twice");
-            new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, chunks::poll)
-                    .decode(diff.right(), 16, RdbReadOptions.Heap.UNLIMITED);
+            new ChunkDecoder(ChunkPosition.START, ChunkPosition.END, false, chunks::poll).decode(diff.right(), 16);
             assertEquals(List.of(), diff.differences(3));
         }
     }

@@ -193,8 +193,9 @@ class NewerVersionsTest {
         ListpackBuilder builder = new ListpackBuilder(form);
         builder.add(value);
         builder.add(0);
-        assertArrayEquals(withBackLength(value, back), builder.build());
-        Listpack listpack = new Listpack(builder.build());
+        byte[] built = builder.build();
+        assertArrayEquals(withBackLength(value, back), built);
+        Listpack listpack = new Listpack(built);
         assertArrayEquals(value, listpack.next());
         assertEquals(0, listpack.nextNumber());
         assertEquals(isPortable, listpack.isPortable());

@@ -10,7 +10,8 @@ import io.cairn.engine.rows.StorageException;
 public final class BatchTooLargeException extends StorageException {
     private static final long serialVersionUID = 1;
 
-    BatchTooLargeException(long maxBytes) {
+    /** Creates an exception that names the limit. */
+    public BatchTooLargeException(long maxBytes) {
         super("ERR write batch too large: the heap limit is " + (maxBytes >> 20)
                 + " MB of changes. Split it into smaller steps");
     }

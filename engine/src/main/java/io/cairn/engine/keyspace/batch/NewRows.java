@@ -71,6 +71,11 @@ public final class NewRows implements AutoCloseable {
         return batch.trash.allocatedEarly(version, ingested);
     }
 
+    /** Returns whether the rows go into SST files, so that the batch does not keep them. */
+    public boolean isIngested() {
+        return files != null;
+    }
+
     /** Puts a row. */
     public void put(Family family, byte[] key, byte[] value) {
         if (files == null) {

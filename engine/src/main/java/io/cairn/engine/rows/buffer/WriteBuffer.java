@@ -11,6 +11,9 @@ import io.cairn.engine.rows.Spill;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.StoreFullException;
+import io.cairn.platform.heap.HeapAccount;
+import io.cairn.platform.heap.HeapBudget;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import java.nio.ByteBuffer;
@@ -113,11 +116,14 @@ public final class WriteBuffer {
     private final ReentrantLock flushing = new ReentrantLock();
     private final ReentrantLock adding = new ReentrantLock(); // last in the lock order
     private final LongAdder skipped = new LongAdder(); // deleted entries that cursors have examined
+    private final HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.UNFLUSHED_ROWS);
+
     private volatile Memtables memtables;
     private volatile boolean isFlushDue; // the active memtable should be flushed
     private volatile boolean isUnsealed;
     private volatile boolean hasUnsplitRows;
     private volatile long excessBytes;
+    private long frozenExcessBytes; // guarded by adding; it lasts until the rows of that memtable are released
     private volatile long addedBytes;
     private volatile long filledBytes; // unlike addedBytes, without the rows that were updated in place
     private volatile long flushedFrame;
@@ -405,9 +411,11 @@ public final class WriteBuffer {
         Memtable active = memtables.active;
         double fill = active.fill();
         throttle.filled(fill);
+        frozenExcessBytes = frozen == null ? frozenExcessBytes : excess(frozen);
         long excess = excess(active) + (frozen == null ? 0 : 2 * excess(frozen)); // twice: RocksDB copies it
         if (excess != excessBytes) {
             excessBytes = excess;
+            heap.resize(excess(active) + frozenExcessBytes);
         }
         if (fill >= 1 && !isFlushDue) {
             requestFlush();
@@ -674,6 +682,10 @@ public final class WriteBuffer {
         });
         frozen.records.retire();
         frozen.retireSpill();
+        whileAdding(() -> {
+            frozenExcessBytes = 0;
+            heap.resize(excess(memtables.active));
+        });
         LockSupport.unpark(journalWriter);
         if (fullDisk != null) {
             fullDisk = null;
@@ -761,5 +773,6 @@ public final class WriteBuffer {
         if (frozen != null && frozen.spill() != null) {
             between(frozen::retireSpill);
         }
+        heap.close();
     }
 }

@@ -8,6 +8,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowSink;
 import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.StorageException;
+import io.cairn.engine.rows.buffer.Records;
 import io.cairn.engine.rows.buffer.Table;
 import io.cairn.engine.rows.rocks.RocksCompactions;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -203,7 +204,11 @@ public final class BulkLoad implements RowSink, AutoCloseable {
                 beforeSystemRows.run();
             }
             String name = "bulk-" + (tables.getAndIncrement() % PARALLELISM_MAX + 1);
+            boolean hasLargeRow = table.records().heapBytes() >= 2 * Records.HEAP_BYTES_MAX;
             threads.add(Threads.startDaemon(name, () -> add(table)));
+            if (hasLargeRow) {
+                awaitAtMost(0); // The caller has reserved the heap for that row only until this call returns.
+            }
         }
 
         private void awaitAtMost(int count) {

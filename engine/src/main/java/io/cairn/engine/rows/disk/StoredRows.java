@@ -3,6 +3,7 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.GapCursor;
 import io.cairn.engine.rows.Gaps;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
@@ -46,7 +47,7 @@ final class StoredRows {
     byte @Nullable [] find(Family family, int hash, int namespace, byte[] key, ReadMode mode) {
         byte[] row = buffer.find(family, hash, namespace, key);
         if (row != null) {
-            return row == RowChanges.DELETED ? null : row;
+            return row == RowChanges.DELETED ? null : LargeRows.found(row);
         }
         byte[] flushed = database.get(family, family.fullKey(namespace, key), mode);
         if (family == Family.META) {

@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  *   key   := column family id(1) full key  |  FF number(8)     the latter for parked bytes
- *   value := 01 row  |  empty                                   the latter for a deletion
+ *   value := row  |  A7 row  |  empty                           A7 before a row without other bytes; empty: a deletion
  * </pre>
  *
  * <p><i>Thread-safe.</i>
@@ -61,7 +61,7 @@ public final class RocksSpill implements Spill {
     private static final String WRITE = "write the temporary files of a large write";
     private static final AtomicLong NUMBERS = new AtomicLong();
     private static final int PARKED = 0xFF;
-    private static final int PUT = 1;
+
     private static final int FILTER_BITS = 10;
     private static final int OPEN_FILES = 32;
 
@@ -160,7 +160,7 @@ public final class RocksSpill implements Spill {
         byte[] value = row;
         if (row != RowChanges.DELETED) {
             puts.put(family, RowRange.including(puts.get(family), family, key));
-            value = SpillCursor.prefixed(PUT, family == Family.META && SplitRow.isLong(row) ? SplitRow.head(row) : row);
+            value = SpillCursor.value(family == Family.META && SplitRow.isLong(row) ? SplitRow.head(row) : row);
         }
         part.put(SpillCursor.prefixed(family.id(), key), value);
     }

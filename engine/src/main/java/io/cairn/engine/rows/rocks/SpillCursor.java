@@ -20,6 +20,8 @@ import org.rocksdb.Slice;
  * <p><i>Confined to the calling thread.</i>
  */
 final class SpillCursor implements RowCursor {
+    private static final byte MARK = (byte) 0xA7;
+
     private final Family family;
     private final Predicate<byte[]> isDeleted;
     private final Consumer<SpillCursor> onClose;
@@ -138,6 +140,23 @@ final class SpillCursor implements RowCursor {
     }
 
     static byte[] row(byte[] value) {
-        return value.length == 0 ? RowChanges.DELETED : Arrays.copyOfRange(value, 1, value.length);
+        if (value.length == 0) {
+            return RowChanges.DELETED;
+        }
+        return isOnlyMarks(value) ? Arrays.copyOf(value, value.length - 1) : value;
+    }
+
+    /** Encodes a row for {@link #row}. Nearly every row is its own encoding, so that a large one is not copied. */
+    static byte[] value(byte[] row) {
+        return isOnlyMarks(row) ? prefixed(MARK, row) : row;
+    }
+
+    private static boolean isOnlyMarks(byte[] bytes) {
+        for (byte each : bytes) {
+            if (each != MARK) {
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -4,6 +4,7 @@ import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.HeapReservation;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.types.element.ElementRows;
 import io.cairn.engine.types.element.Packed;
 import java.util.ArrayList;
@@ -58,8 +59,12 @@ public final class Lists {
      */
     public static long push(
             CommandBatch batch, int db, byte[] key, byte @Nullable [] row, boolean atHead, byte[][] items, int first) {
-        if (row != null && MetaRow.inRows(row)) {
-            ListRows rows = new ListRows(batch, row);
+        long bytes = 0;
+        for (int i = first; i < items.length; i++) {
+            bytes += items[i].length;
+        }
+        ListRows rows = rowsFor(batch, row, bytes);
+        if (rows != null) {
             rows.push(atHead, Arrays.asList(items).subList(first, items.length));
             batch.set(db, key, rows.row());
             return rows.count();
@@ -115,6 +120,10 @@ public final class Lists {
         if (MetaRow.inRows(row)) {
             new ListRows(batch, row).put(index, item);
             batch.touch(db, key);
+        } else if (item.length > LargeRows.THRESHOLD_BYTES) {
+            ListRows rows = unpack(batch, row);
+            rows.put(index, item);
+            batch.set(db, key, rows.row());
         } else {
             set(batch, db, key, PackedList.set(row, (int) index, item));
         }
@@ -197,8 +206,8 @@ public final class Lists {
             return -1;
         }
         long index = before ? found[0] : found[0] + 1;
-        if (MetaRow.inRows(row)) {
-            ListRows rows = new ListRows(batch, row);
+        ListRows rows = rowsFor(batch, row, item.length);
+        if (rows != null) {
             rows.insert(index, item);
             batch.set(db, key, rows.row());
             return rows.count();
@@ -245,14 +254,26 @@ public final class Lists {
             batch.set(db, key, row);
             return;
         }
+        batch.set(db, key, unpack(batch, row).row());
+    }
+
+    /** Returns the rows to which items of this total length are added, or null if they may be packed. Large ones never are. */
+    private static @Nullable ListRows rowsFor(CommandBatch batch, byte @Nullable [] row, long bytes) {
+        if (row != null && MetaRow.inRows(row)) {
+            return new ListRows(batch, row);
+        }
+        return bytes > LargeRows.THRESHOLD_BYTES ? unpack(batch, row == null ? PackedList.empty() : row) : null;
+    }
+
+    private static ListRows unpack(CommandBatch batch, byte[] row) {
         ListRows rows = ListRows.create(batch, MetaRow.expireAtMillis(row));
         Packed packed = PackedList.items(row);
-        List<byte[]> items = new ArrayList<>(count);
+        List<byte[]> items = new ArrayList<>(PackedList.count(row));
         while (packed.next()) {
             items.add(packed.copy());
         }
         rows.push(false, items);
-        batch.set(db, key, rows.row());
+        return rows;
     }
 
     /** Collects the matches of a search, skipping the first {@code skip} and keeping up to {@code limit}. */

@@ -7,6 +7,7 @@ import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.state.SystemRows;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
@@ -330,6 +331,7 @@ public final class Strings {
             }
             return;
         }
+        LargeRows.reading(length);
         byte[] value = new byte[length];
         copyChunks(() -> view.cursor(Family.ROWS, first, end, ReadMode.DISK), 0, value);
         sink.string(db, key, expireAtMillis, value);

@@ -61,7 +61,7 @@ public final class ClientBudget implements SharedHeap, AutoCloseable {
     private final HeapBudget process;
     private final HeapAccount account;
     private final HeapAccount dataset;
-    private long unflushedBytes; // when the rows were last asked
+
     private final List<HeapShare> shares = new ArrayList<>(); // the non-empty shares
     private final Deque<HeapShare> waiting = new ArrayDeque<>();
     private long takenBytes;
@@ -206,7 +206,7 @@ public final class ClientBudget implements SharedHeap, AutoCloseable {
      * notice.
      */
     public synchronized void grant() {
-        unflushedBytes = rows.unflushedLargeRowBytes();
+
         dataset.resize(rows.datasetExcessBytes());
         account.resize(usageWith(0));
         for (HeapShare next = waiting.peek(); next != null && reserve(next, next.wantedBytes); next = waiting.peek()) {
@@ -247,9 +247,12 @@ public final class ClientBudget implements SharedHeap, AutoCloseable {
         return account.requestResize(usageWith(bytes), areOthersWaiting(share));
     }
 
-    /** Reservations can exceed the budget because they are made ahead of need. Their actual use cannot. */
+    /**
+     * Reservations can exceed the budget by far, because they are made ahead of need. Their actual use is at most the
+     * budget and the arguments of one request, to which all of it can be granted.
+     */
     private long usageWith(long moreBytes) {
-        return Math.min(maxBytes, takenBytes + changedBytes + heldBytes() + unflushedBytes + moreBytes);
+        return Math.min(maxBytes + maxBytes / 2, takenBytes + changedBytes + heldBytes() + moreBytes);
     }
 
     private boolean areOthersWaiting(HeapShare share) {

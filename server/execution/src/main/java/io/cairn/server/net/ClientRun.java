@@ -1,5 +1,6 @@
 package io.cairn.server.net;
 
+import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
@@ -301,7 +302,7 @@ final class ClientRun {
 
     /** Releases the heap reservation that is no longer needed. No request may be in progress. */
     void releaseReservation() {
-        if (!reservation.isEmpty() && connection.replyQueue().heapBytes() < RequestDecoder.FREE_BYTES) {
+        if (!reservation.isEmpty() && !connection.replyQueue().holds(RequestDecoder.FREE_BYTES)) {
             reservation.settle(connection.session().transaction().heapBytes());
         }
     }
@@ -439,12 +440,25 @@ final class ClientRun {
         connection.resumeReading();
     }
 
+    /** Implements {@link Connection#reserveForReply}, unless the command has been answered or abandoned meanwhile. */
+    void reserveForDeferred(Deferral deferral, long bytes, Runnable granted) {
+        if (!connection.session().isDeferredBy(deferral)) {
+            return;
+        }
+        if (bytes == 0) {
+            releaseReservation();
+        }
+        reservation.request(new BatchNeeds.Heap(bytes));
+        reservation.whenGranted(false, _ -> granted.run());
+    }
+
     /** Answers a blocked command. */
     void answerDeferred(Deferral deferral, Reply reply, long durablePosition, boolean andClose) {
         Session session = connection.session();
         if (state.isOffloaded()) {
             early = () -> answerDeferred(deferral, reply, durablePosition, andClose);
         } else if (session.settle(deferral)) {
+            reservation.withdraw();
             if (andClose) {
                 session.closeAfterReply();
             }

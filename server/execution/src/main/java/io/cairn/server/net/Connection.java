@@ -168,7 +168,7 @@ final class Connection extends ChannelInboundHandlerAdapter
     /** Handles a half-close: the client sends nothing more, but may still read replies. */
     private void inputEnded() {
         life = Life.INPUT_ENDED;
-        if (run.reservation().withdraw()) {
+        if (run.reservation().withdraw() && run.state() != ClientRun.State.DEFERRED) {
             boolean isReply = run.state().isOffloaded();
             run.endWaiting();
             if (isReply) { // the reply would take long, and Redis does not delay the close for it either
@@ -580,6 +580,11 @@ final class Connection extends ChannelInboundHandlerAdapter
     @Override
     public void complete(Deferral deferral, Reply reply, long durablePosition, boolean andClose) {
         inLoop(() -> run.answerDeferred(deferral, reply, durablePosition, andClose));
+    }
+
+    @Override
+    public void reserveForReply(Deferral deferral, long bytes, Runnable granted) {
+        between(() -> run.reserveForDeferred(deferral, bytes, granted));
     }
 
     @Override

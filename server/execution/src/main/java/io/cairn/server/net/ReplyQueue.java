@@ -284,6 +284,11 @@ final class ReplyQueue {
         return Math.max(0, waitingBytes()) + (pending == null ? 0 : pending.totalPendingWriteBytes());
     }
 
+    /** Whether the output takes this much heap. The last bytes of a large string keep all of it there. */
+    boolean holds(long bytes) {
+        return heapBytes() >= bytes || unsent.stream().anyMatch(chunk -> chunk.bytes().length >= bytes);
+    }
+
     /** Bytes waiting for the client, for the WAL or for replicas. */
     long heapBytes() {
         return heldBytes() + writtenBytes();

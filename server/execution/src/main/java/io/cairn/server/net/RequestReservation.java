@@ -3,6 +3,7 @@ package io.cairn.server.net;
 import io.cairn.engine.keyspace.batch.BatchNeeds;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.rows.Need;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.heap.ClientBudget;
 import io.cairn.server.heap.HeapShare;
 import java.util.function.Consumer;
@@ -35,9 +36,9 @@ final class RequestReservation {
         this.share = share;
     }
 
-    /** Size of the largest request that the budget can ever admit. */
+    /** Size of the largest request that the budget can ever admit, and whose elements a snapshot can load again. */
     static long largestRequest(ClientBudget heapBudget) {
-        return heapBudget.maxBytes() / REQUEST_COPIES;
+        return Math.min(heapBudget.maxBytes(), HeapLimit.ELEMENT.bytes()) / REQUEST_COPIES;
     }
 
     /** Whether the next request has or needs a reservation. */

@@ -59,6 +59,12 @@ public interface ClientConnection {
      */
     void complete(Deferral deferral, Reply reply, long durablePosition, boolean andClose);
 
+    /**
+     * Reserves heap for the reply to the deferred command, in place of any earlier amount, and then runs {@code granted} on
+     * the event loop. The reservation lasts until the reply has been sent. An amount of 0 releases it at once.
+     */
+    void reserveForReply(Deferral deferral, long bytes, Runnable granted);
+
     /** Runs {@code task} between two commands of the session, with the same access to it as a command. */
     void between(Runnable task);
 

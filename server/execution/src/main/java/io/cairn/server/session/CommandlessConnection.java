@@ -65,6 +65,11 @@ record CommandlessConnection(@Nullable Channel open) implements ClientConnection
     }
 
     @Override
+    public void reserveForReply(Deferral deferral, long bytes, Runnable granted) {
+        throw none();
+    }
+
+    @Override
     public void between(Runnable task) {
         throw none();
     }

@@ -542,6 +542,11 @@ public final class Session implements Caller {
         deferral = promised;
     }
 
+    /** Returns whether the session waits for this deferral. */
+    public boolean isDeferredBy(Deferral pending) {
+        return deferral == pending;
+    }
+
     /** Clears the deferral if it is still pending, and returns whether it was. */
     public boolean settle(Deferral answered) {
         if (deferral != answered) {

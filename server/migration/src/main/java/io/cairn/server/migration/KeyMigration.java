@@ -10,6 +10,8 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.event.Watches;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.rows.ElementHeap;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.spi.ValueChunks;
@@ -30,6 +32,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +108,8 @@ final class KeyMigration {
     private final boolean inCluster;
     private final List<Item> items = new ArrayList<>();
     private final List<Item> taken = new ArrayList<>();
+    private final ElementHeap elementHeap =
+            new ElementHeap(); // Others wait for it, so it is not held in a wait for a lock.
     private int arrivals; // The number of keys that the target has acknowledged.
     private String doing = "";
 
@@ -127,9 +132,11 @@ final class KeyMigration {
         long heldBytes = batch.needs().heldBytes();
         batch.needs().grantHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
         batch.mode().quiet(true); // Migrated keys are unlikely to be read again.
-        try {
+        LongConsumer outer = LargeRows.ask(elementHeap::cover);
+        try (elementHeap) {
             return moveAll();
         } finally {
+            LargeRows.ask(outer);
             batch.needs().grantHeap(givenBytes);
             batch.needs().heldBytes(heldBytes);
         }
@@ -222,6 +229,7 @@ final class KeyMigration {
     }
 
     private void lock(List<Item> which) {
+        elementHeap.release();
         List<DbKey> keys =
                 which.stream().map(item -> new DbKey(call.db(), item.key)).toList();
         batch.begin();
@@ -569,6 +577,7 @@ final class KeyMigration {
         }
 
         private void unlock() {
+            elementHeap.release();
             batch.commit();
             batch.begin();
         }

@@ -17,14 +17,14 @@ import java.util.function.LongConsumer;
  *
  * @param count the maximum number of transactions
  * @param partBytes the heap from which a transaction is divided
- * @param heap is told the total heap of the batch before that is allocated, and may wait or throw
+ * @param heap is told the total heap of the batch before that is allocated, and may throw
  */
 public record ChangeReader(ChangeFilter filter, int count, long partBytes, LongConsumer heap) {
     /** The start of the error at a swap. */
     public static final String SWAPPED = "SWAPPED ";
 
     /** The heap after which no further transaction is begun. An event loop encodes that much in about a millisecond. */
-    private static final long BATCH_BYTES = 4 << 20;
+    static final long BATCH_BYTES = 4 << 20;
 
     /** The WAL after which no further transaction is begun, so that a filter does not delay the reply for long. */
     private static final long SCAN_BYTES = 16 << 20;

@@ -1,8 +1,6 @@
 package io.cairn.server.changes;
 
 import io.cairn.engine.Engine;
-import io.cairn.platform.heap.HeapAccount;
-import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.Call;
@@ -17,7 +15,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +41,11 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     private static final String NO_PERMISSION = "NOPERM CHANGES READ needs the permission to read all keys";
     private static final String NOT_SYNCED = "TRYAGAIN The WAL has failed before the next changes were synced";
 
+    private static final long SMALL_BYTES = HeapLimit.LARGE_VALUE.bytes();
+
+    /** A node can deliver each command that it can apply. */
+    private static final long MAX_BYTES = HeapLimit.APPLIER.bytes();
+
     private final Context context;
     private final Session session;
     private final byte[][] args;
@@ -53,6 +55,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     private volatile @Nullable Position position;
     private volatile CompletableFuture<Boolean> isDurable = CompletableFuture.completedFuture(true); // of the reply
     private volatile boolean mayBlock;
+    private volatile long reservedBytes;
     private volatile Runnable cancelTimer = () -> {};
 
     ClientRead(Context context, Call call) {
@@ -98,10 +101,12 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         if (isEnded.get()) {
             return;
         }
-        HeapAccount heap = HeapBudget.PROCESS.open(HeapLimit.CHANGES);
         Reply reply;
         try {
-            reply = attempt(heap);
+            reply = attempt();
+        } catch (NeedsHeapException e) {
+            reserve(e.bytes, () -> resume(null));
+            return;
         } catch (CommandException e) {
             reply = Reply.error(e.reply());
         } catch (IOException e) {
@@ -110,22 +115,25 @@ final class ClientRead implements Suspension, BlockedReads.Read {
             LOG.error("CHANGES READ failed client={}", session.id(), e);
             reply = Reply.error("ERR cannot read the WAL: " + e);
         }
-        if (reply == null) {
-            heap.close();
-        } else {
-            answerWhenDurable(reply, heap::close);
+        if (reply != null) {
+            answerWhenDurable(reply);
         }
     }
 
+    private void reserve(long bytes, Runnable next) {
+        reservedBytes = bytes;
+        session.wire().reserveForReply(deferral, bytes, next);
+    }
+
     /** Returns the reply, or null if the read continues later. */
-    private @Nullable Reply attempt(HeapAccount heap) throws IOException {
+    private @Nullable Reply attempt() throws IOException {
         CommittedWal now = context.node().get();
         History history = new History(now.identity());
         Position from;
         ChangeBatch batch;
         try {
             from = position != null ? position : first(now, history);
-            batch = from != null && now.admits(history, from) ? read(now, history, from, heap) : null;
+            batch = from != null && now.admits(history, from) ? read(now, history, from) : null;
         } catch (IOException e) {
             context.engine().context().shared(() -> {}); // waits until a replacement of the WAL is complete
             if (now.wal() == context.engine().wal() && now.wal().start() <= now.start()) {
@@ -159,27 +167,41 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         return now.end() < now.start() ? null : now.at(history, request.isFromOldest() ? now.start() : now.end());
     }
 
-    private ChangeBatch read(CommittedWal now, History history, Position from, HeapAccount heap) throws IOException {
+    private ChangeBatch read(CommittedWal now, History history, Position from) throws IOException {
         if (from.offset() >= now.end()) {
             return new ChangeBatch(from, List.of());
         }
         if (from.isInTransaction()) { // The first part may have come from another node, or from before a restart.
             now.wal().verifySegment(from.offset());
         }
-        ChangeReader reader = new ChangeReader(
-                request.filter(), request.count(), HeapLimit.CHANGES_PART.bytes(), bytes -> reserve(heap, bytes));
+        requireHeap(Math.min(now.end() - from.offset(), ChangeReader.BATCH_BYTES)); // a backlog is not read twice
+        ChangeReader reader =
+                new ChangeReader(request.filter(), request.count(), HeapLimit.CHANGES_PART.bytes(), this::requireHeap);
         try (RecordCursor records = now.wal().cursor(from.offset())) {
             return reader.read(records, history, from, now.end());
         }
     }
 
-    private static void reserve(HeapAccount heap, long bytes) {
-        if (bytes > heap.limitBytes()) {
-            throw new CommandException("OOM the next change needs " + bytes + " bytes of heap, and at most "
-                    + heap.limitBytes() + " are allowed; read it from a node with a larger heap");
+    /** Aborts the attempt unless the reply may take this much heap. A small one needs no reservation. */
+    private void requireHeap(long bytes) {
+        if (bytes > MAX_BYTES) {
+            throw new CommandException("OOM the next change needs " + bytes + " bytes of heap, and at most " + MAX_BYTES
+                    + " are allowed; read it from a node with a larger heap");
         }
-        if (!heap.tryResize(bytes) && !heap.awaitResize(bytes, HeapAccount.CLAIM_MILLIS)) {
-            throw new CommandException("TRYAGAIN The heap budget has no room for the next change");
+        if (bytes > reservedBytes + SMALL_BYTES) {
+            throw new NeedsHeapException(Math.max(bytes, Math.max(ChangeReader.BATCH_BYTES, 2 * reservedBytes)));
+        }
+    }
+
+    /** The read waits for the heap like any large reply, without a thread, and then starts again. */
+    private static final class NeedsHeapException extends RuntimeException {
+        private static final long serialVersionUID = 1;
+
+        final long bytes;
+
+        NeedsHeapException(long bytes) {
+            super("no reservation", null, false, false);
+            this.bytes = bytes;
         }
     }
 
@@ -188,6 +210,9 @@ final class ClientRead implements Suspension, BlockedReads.Read {
         if (admitted != null && admitted.offset() < now.end()) {
             resume(null); // after the other reads in the queue
             return;
+        }
+        if (reservedBytes > 0) {
+            reserve(0, () -> {});
         }
         context.blocked().add(this, now, admitted);
         if (!mayBlock) { // the timeout has found this read running
@@ -217,29 +242,17 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // The future never fails.
-    private void answerWhenDurable(Reply reply, Runnable release) {
-        isDurable.thenAccept(isSynced -> answer(isSynced ? reply : Reply.error(NOT_SYNCED), release));
+    private void answerWhenDurable(Reply reply) {
+        isDurable.thenAccept(isSynced -> answer(isSynced ? reply : Reply.error(NOT_SYNCED)));
     }
 
-    /** @param release runs once the client's output accounts for the reply */
-    private void answer(Reply reply, Runnable release) {
-        if (!isEnded.compareAndSet(false, true)) {
-            release.run();
-            return;
-        }
-        try {
-            session.wire().channel().eventLoop().execute(() -> {
-                try {
-                    cancelTimer.run();
-                    // The permission may have been revoked while the client was blocked.
-                    session.wire().complete(deferral, isPermitted() ? reply : Reply.error(NO_PERMISSION));
-                } finally {
-                    release.run();
-                }
+    private void answer(Reply reply) {
+        if (isEnded.compareAndSet(false, true)) {
+            session.wire().between(() -> {
+                cancelTimer.run();
+                // The permission may have been revoked while the client was blocked.
+                session.wire().complete(deferral, isPermitted() ? reply : Reply.error(NO_PERMISSION));
             });
-        } catch (RejectedExecutionException e) {
-            LOG.debug("the server is shutting down; dropping a reply client={}", session.id(), e);
-            release.run();
         }
     }
 
@@ -253,7 +266,7 @@ final class ClientRead implements Suspension, BlockedReads.Read {
     public boolean unblock(boolean withError) {
         boolean wasBlocking = mayBlock && !isEnded.get();
         if (wasBlocking && withError) {
-            answer(Waiters.UNBLOCKED_BY_CLIENT, () -> {});
+            answer(Waiters.UNBLOCKED_BY_CLIENT);
         }
         stopBlocking();
         return wasBlocking;

@@ -29,12 +29,11 @@ import java.util.concurrent.TimeUnit;
  * <p>When the budget is exhausted, each consumer behaves as follows:
  *
  * <ul>
- *   <li>A large request or search query waits.
+ *   <li>A large request, search query or read of the change feed waits.
  *   <li>A running script is rolled back, and runs again once it has the entire budget of clients.
- *   <li>The applier, recovery, a repair, and a large element in a full resync are served first, and overdraw the budget
- *       after a bounded wait.
- *   <li>The sender of a full resync and SPACESAMPLE do not wait, and leave less for the others.
- *   <li>A read of the change feed is served first, and fails with {@code TRYAGAIN} after a bounded wait.
+ *   <li>The applier, recovery and a repair are served first, and overdraw the budget after a bounded wait.
+ *   <li>So does a large element of a save, an export, a full resync or a load, but not while another such element is held.
+ *   <li>The chunks of a full resync, the write buffer and SPACESAMPLE do not wait, and leave less for the others.
  *   <li>A search index flushes its buffers or waits.
  * </ul>
  *
@@ -54,6 +53,7 @@ public final class HeapBudget {
     private final long[] bytesByConsumer = new long[HeapLimit.values().length];
     private long reservedBytes;
     private long temporaryBytes;
+    private long peakBytes;
 
     // Written under the monitor.
     private volatile long storedBytes;
@@ -101,6 +101,16 @@ public final class HeapBudget {
         return bytesByConsumer[consumer.ordinal()];
     }
 
+    /** Returns the largest sum of all reservations since {@link #resetPeak}. Tests compare it with the heap in use. */
+    public synchronized long peakBytes() {
+        return peakBytes;
+    }
+
+    /** Begins a new interval for {@link #peakBytes}. */
+    public synchronized void resetPeak() {
+        peakBytes = reservedBytes;
+    }
+
     /** Returns whether a consumer is waiting, so that the others should release what they can. It takes no lock. */
     public boolean hasWaiters() {
         return hasWaiters;
@@ -110,6 +120,7 @@ public final class HeapBudget {
         long more = (account.isClosed ? 0 : bytes) - account.bytes;
         account.bytes = account.isClosed ? 0 : bytes;
         reservedBytes += more;
+        peakBytes = Math.max(peakBytes, reservedBytes);
         bytesByConsumer[account.consumer.ordinal()] += more;
         if (account.consumer.kind() == Kind.TEMPORARY) {
             temporaryBytes += more;

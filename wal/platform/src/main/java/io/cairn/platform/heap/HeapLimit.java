@@ -51,10 +51,10 @@ public enum HeapLimit {
     APPLIER(Kind.TEMPORARY, ofSpare(3, 4)),
     /** The commands that a replay reads ahead, and their keys. */
     REPLAY_WINDOW(Kind.TEMPORARY, ofSpare(1, 12).atMostMib(16)),
-    /** The reply of one CHANGES READ, which has at least one command. */
-    CHANGES(Kind.TEMPORARY, ofSpare(3, 4)),
-    /** The largest element in a full resync, unless clients may write larger ones. */
-    SNAPSHOT_ELEMENT(Kind.TEMPORARY, ofHeap(1, 4)),
+    /** The copies of one element that is read from a checkpoint or from RDB data. */
+    ELEMENT(Kind.TEMPORARY, ofSpare(5, 8)),
+    /** The large rows of the write buffer. The limit triggers a flush, and only the excess is reserved. */
+    UNFLUSHED_ROWS(Kind.TEMPORARY, ofHeap(1, 64).atMostMib(16)),
     /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */
     SNAPSHOT_CHUNKS(Kind.RESIDENT, ofHeap(1, 16)),
     /** The keys that one snapshot sorts by version before it uses a file. */
@@ -105,6 +105,8 @@ public enum HeapLimit {
     LONG_STRING(Kind.THRESHOLD, ofHeap(1, 16).atMostMib(16)),
     /** The size from which the change feed divides a transaction into parts. */
     CHANGES_PART(Kind.THRESHOLD, ofHeap(1, 32).atMostMib(32)),
+    /** The arguments that MONITOR shows of one command. While their line is built, it takes up to twelve times as much. */
+    MONITORED_ARGUMENTS(Kind.THRESHOLD, ofHeap(1, 256).atMostMib(64)),
     /** A buffer of which each thread has one. */
     THREAD_BUFFER(Kind.THRESHOLD, ofHeap(1, 1024).atMostMib(1)),
     /** The output of a client from which even short strings are referenced instead of copied. */
@@ -123,10 +125,10 @@ public enum HeapLimit {
     STEMS(Kind.THRESHOLD, ofSpare(1, 48).atMostMib(4)),
     /** The lowest limit for the buffers of all clients, which are part of {@link #CLIENTS}. */
     CLIENT_BUFFERS(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(32)),
-    /** The large rows that trigger a flush. They are part of {@link #CLIENTS}. */
-    UNFLUSHED_ROWS(Kind.THRESHOLD, ofHeap(1, 64).atMostMib(16)),
     /** The uncommitted rows from which a batch moves them to temporary files. They are part of {@link #CLIENTS}. */
     UNSPILLED_ROWS(Kind.THRESHOLD, ofSpare(1, 8).atMostMib(64)),
+    /** The uncommitted rows from which a commit bypasses the write buffer. */
+    BUFFERED_COMMIT(Kind.THRESHOLD, ofSpare(1, 4)),
     /** The rows that a command sorts before it writes an SST file. */
     COMMAND_SORT(Kind.THRESHOLD, ofHeap(1, 32).atMostMib(32)),
     /** The records that a digest or a tool sorts before it uses a file. */

@@ -4,9 +4,13 @@ import static io.cairn.server.command.TextBytes.ascii;
 
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
+import io.cairn.engine.keyspace.batch.BatchNeeds;
+import io.cairn.engine.keyspace.batch.BatchTooLargeException;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.keyspace.batch.KeyAccessStats;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.rows.ElementHeap;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.DataTypes;
 import io.cairn.engine.types.ValueBuilder;
@@ -19,6 +23,7 @@ import io.cairn.server.command.Expiry;
 import io.cairn.server.command.Numbers;
 import io.cairn.server.command.Reply;
 import io.cairn.snapshot.rdb.Crc64;
+import io.cairn.snapshot.rdb.ElementTooLargeException;
 import io.cairn.snapshot.rdb.RdbException;
 import io.cairn.snapshot.rdb.RdbInput;
 import io.cairn.snapshot.rdb.RdbReadOptions;
@@ -35,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -85,17 +91,27 @@ final class Dumps {
     }
 
     private static byte[] encode(Call call, byte[] row) {
-        Payload payload = Payload.upTo(call.batch(), row, SMALL_BYTES, false);
-        if (payload == null) {
-            if (!call.batch().mayWaitForDisk()) {
-                throw WouldBlockException.INSTANCE;
-            }
-            long bytes = bytes(call.batch(), row);
-            call.batch().needs().requireHeap(COPIES * bytes);
-            require(bytes <= MAX_PAYLOAD_BYTES, "ERR the value is too large for a DUMP payload");
-            payload = Payload.of(call.batch(), row);
+        BatchNeeds needs = call.batch().needs();
+        long heldBytes = needs.heldBytes(); // The large rows that an attempt has read are garbage afterwards.
+        Payload small = Payload.upTo(call.batch(), row, SMALL_BYTES, false);
+        if (small != null) {
+            return small.toArray();
         }
-        return payload.toArray();
+        if (!call.batch().mayWaitForDisk()) {
+            throw WouldBlockException.INSTANCE;
+        }
+        needs.heldBytes(heldBytes);
+        long bytes = bytes(call.batch(), row);
+        long rowBytes = needs.heldBytes() - heldBytes;
+        needs.heldBytes(heldBytes);
+        needs.requireHeap(Math.max(COPIES * bytes, rowBytes + bytes)); // the latter if the payload is compressed
+        require(bytes <= MAX_PAYLOAD_BYTES, "ERR the value is too large for a DUMP payload");
+        LongConsumer outer = LargeRows.ask(_ -> {});
+        try {
+            return Payload.of(call.batch(), row).toArray();
+        } finally {
+            LargeRows.ask(outer);
+        }
     }
 
     /** The approximate payload size. For a collection, the only way to find it is to serialize and discard it. */
@@ -291,7 +307,8 @@ final class Dumps {
     private static byte[] value(Call call, RdbReader reader, byte[] payload) {
         int length = payload.length - FOOTER_BYTES;
         try (ValueBuilder builder = new ValueBuilder(call.batch(), length - 1)) {
-            boolean whole = reader.readValue(version(payload), builder) == length;
+
+            boolean whole = reader.readValue(version(payload), builder, builder::reserveForElement) == length;
             byte[] row = builder.row();
             if (!whole || row == null) {
                 throw badFormat();
@@ -300,6 +317,8 @@ final class Dumps {
         } catch (UnsupportedRdbTypeException e) {
             throw new CommandException("ERR Bad data format: the value for key " + call.text(1)
                     + " is of a type that Cairn does not support: " + e.typeName() + " (RDB type " + e.type() + ")");
+        } catch (ElementTooLargeException e) {
+            throw new BatchTooLargeException(ElementHeap.MAX_BYTES);
         } catch (UnsupportedRdbContentException e) {
             throw new CommandException("ERR Bad data format: " + e.getMessage());
         } catch (RdbException e) {

@@ -1,8 +1,10 @@
 package io.cairn.server.command.streams;
 
 import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.event.Event;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.types.element.Packed;
 import io.cairn.engine.types.stream.EntryCursor;
 import io.cairn.engine.types.stream.StoredStream;
@@ -98,6 +100,7 @@ final class StreamCalls {
 
     /** An entry as a reply: its ID, its fields and values, and any additional elements. */
     static Reply entry(StreamId id, Packed fields, Reply... more) {
+        LargeRows.reading(fields.count() * StreamPart.Entry.WORD_BYTES); // The caller counts the reply only afterwards.
         List<Reply> items = new ArrayList<>(2 * fields.count());
         while (fields.next()) {
             items.add(new Reply.Bulk(fields.bytes(), fields.start(), fields.end()));

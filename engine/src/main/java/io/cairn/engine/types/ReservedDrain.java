@@ -1,0 +1,79 @@
+package io.cairn.engine.types;
+
+import io.cairn.engine.entry.EntrySink;
+import io.cairn.engine.entry.FilteringSink;
+import io.cairn.engine.entry.StreamId;
+import io.cairn.engine.entry.StreamPart;
+import io.cairn.engine.rows.ElementHeap;
+import io.cairn.engine.rows.LargeRows;
+import java.io.IOException;
+import java.util.function.LongConsumer;
+
+/**
+ * The sink of a value that is drained outside a command. While it is open, each large row that its thread reads has an
+ * {@link ElementHeap}, until the next sink has taken the element.
+ *
+ * <p><i>Confined to the calling thread.</i>
+ */
+final class ReservedDrain extends FilteringSink implements AutoCloseable {
+    private final EntrySink sink;
+    private final ElementHeap heap = new ElementHeap();
+    private final LongConsumer outer;
+
+    ReservedDrain(EntrySink sink) {
+        super(sink);
+        this.sink = sink;
+        this.outer = LargeRows.ask(this::reading);
+    }
+
+    private void reading(long bytes) {
+        outer.accept(bytes);
+        heap.cover(bytes);
+    }
+
+    @Override
+    public void element(byte[] element) throws IOException {
+        sink.element(element);
+        heap.release();
+    }
+
+    @Override
+    public void pair(byte[] field, byte[] value) throws IOException {
+        sink.pair(field, value);
+        heap.release();
+    }
+
+    @Override
+    public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
+        sink.timedPair(field, value, fieldExpireAtMillis);
+        heap.release();
+    }
+
+    @Override
+    public void scored(byte[] member, double score) throws IOException {
+        sink.scored(member, score);
+        heap.release();
+    }
+
+    @Override
+    public void part(StreamPart part) throws IOException {
+        sink.part(part);
+        heap.release();
+    }
+
+    @Override
+    public boolean wantsMissingEntries() {
+        return sink.wantsMissingEntries();
+    }
+
+    @Override
+    public void missingEntry(int db, byte[] key, StreamId id) throws IOException {
+        sink.missingEntry(db, key, id);
+    }
+
+    @Override
+    public void close() {
+        LargeRows.ask(outer);
+        heap.close();
+    }
+}
