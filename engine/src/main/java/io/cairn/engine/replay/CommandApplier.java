@@ -16,6 +16,7 @@ import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestDecoder;
 import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.ElementHeap;
 import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.WouldBlockException;
@@ -30,6 +31,7 @@ import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.ObjIntConsumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *       {@link UnitFailedException} reports its position. A replica may instead skip a known command, and is then
  *       recorded as diverged ({@link Divergence}).
  *   <li>The batch is in streaming mode exactly while a unit executes. Callers never set that mode.
- *   <li>A unit spills the rows that do not fit in the heap. On a replica, one that still does not fit fails in the same
+ *   <li>A unit spills the rows that do not fit in the heap. On a replica and in a file, one that still does not fit fails in the same
  *       way.
  * </ul>
  *
@@ -128,6 +130,7 @@ public final class CommandApplier {
     private int units;
     private long unitBytes; // heap held by the commands of the unit
     private boolean contended;
+    private boolean isFile;
     private long firstUnitNanos = -1; // when the first unit began, if the thread must not block
 
     /**
@@ -151,6 +154,12 @@ public final class CommandApplier {
     /** Sets the JSON dialect at each position of a stream that is not the keyspace's WAL, and returns this applier. */
     public CommandApplier withDialects(LongFunction<JsonDialect> byPosition) {
         dialects = byPosition;
+        return this;
+    }
+
+    /** Declares that the commands come from a file, so that a unit that exceeds the heap fails, and returns this applier. */
+    public CommandApplier forFile() {
+        isFile = true;
         return this;
     }
 
@@ -289,6 +298,10 @@ public final class CommandApplier {
         for (byte[] arg : args) {
             unitBytes += ARGUMENT_BYTES + arg.length;
         }
+        if (isFile && spareBytes() < 0) { // Elsewhere, the decoder enforces this limit.
+            commit(lastMillis);
+            throw tooLarge(args[0]);
+        }
         unit.add(new Queued(stream.db(), args, aids.takeHint(end)));
         reserveForCommands(0);
     }
@@ -304,6 +317,11 @@ public final class CommandApplier {
         }
     }
 
+    /** Reserves heap for a large row that a command is about to read, and for the part that it extracts. */
+    void reserveForRow(long rowBytes) {
+        heap.reserve(ARGUMENT_COPIES * (unitBytes + rowBytes) + batch.needs().uncommittedBytes(), heapWaitMillis(true));
+    }
+
     private void reserveForChanges(long changedBytes) {
         heap.reserve(unitBytes + changedBytes, heapWaitMillis(true));
     }
@@ -316,9 +334,14 @@ public final class CommandApplier {
         return holdsLocks ? UnitHeap.SHORT_WAIT_MILLIS : HeapAccount.CLAIM_MILLIS;
     }
 
-    /** Returns the heap that the current unit may still use. A primary must replay whatever it has accepted. */
+    /** Returns the heap that the current unit may still use. */
     long spareBytes() {
-        return batch.context().primary() ? Long.MAX_VALUE : UnitHeap.MAX_BYTES - unitBytes;
+        return isLimited() ? UnitHeap.MAX_BYTES - unitBytes : Long.MAX_VALUE;
+    }
+
+    /** A primary must replay whatever it has accepted. */
+    private boolean isLimited() {
+        return isFile || !batch.context().primary();
     }
 
     /** Returns the failure of the current unit. The name of its command is empty if that could not be decoded. */
@@ -498,7 +521,7 @@ public final class CommandApplier {
     private void beginUnit() {
         if (!mayBlock) {
             batch.beginUnit(false); // limits the rows and the heap, as on an event loop
-        } else if (!batch.context().primary()) {
+        } else if (isLimited()) {
             batch.needs().limitUnit(UnitHeap.MAX_BYTES, unitBytes, onChanges);
         }
         batch.allowSpill(); // before old rows load keys, since only a unit that finds the batch empty may spill
@@ -513,6 +536,7 @@ public final class CommandApplier {
                 diskReads = DiskReads.ofThread().count();
             }
             Queued command = unit.get(i);
+            requireHeapForCopies(command.args());
             if (i > 0) {
                 batch.spillIfLarge();
             }
@@ -551,6 +575,16 @@ public final class CommandApplier {
             batch.needs().heldBytes(0); // no reply is kept
             if (unit.size() > 1) {
                 batch.release(before);
+            }
+        }
+    }
+
+    /** The row of a large argument is allocated before the batch can count it, so it must be known to fit, also in a snapshot. */
+    private void requireHeapForCopies(byte[][] args) {
+        if (unitBytes > ElementHeap.MAX_BYTES && isLimited() && executor.copiesArguments(args)) {
+            long bytes = Stream.of(args).mapToLong(arg -> arg.length).sum();
+            if (bytes > Math.min(spareBytes(), ElementHeap.MAX_BYTES)) {
+                throw tooLarge(args[0]);
             }
         }
     }

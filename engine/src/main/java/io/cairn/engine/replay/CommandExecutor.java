@@ -58,6 +58,11 @@ public interface CommandExecutor {
         return true;
     }
 
+    /** Returns whether a large argument of the command may be copied into one row, instead of being divided among many. */
+    default boolean copiesArguments(byte[][] args) {
+        return true;
+    }
+
     /** Returns what loads the rows of the command without executing it, or null if there is no such thing. */
     default @Nullable DryRun dryRun(int db, byte[][] args) {
         return null;

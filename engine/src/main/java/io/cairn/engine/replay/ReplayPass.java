@@ -2,9 +2,11 @@ package io.cairn.engine.replay;
 
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.engine.resp.RequestTooLargeException;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.platform.time.Stopwatch;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.function.LongConsumer;
 
 /**
  * One sequential pass of a {@link Replay} over its log. It cannot continue after a failure, because it has read ahead.
@@ -40,6 +42,7 @@ final class ReplayPass implements Closeable {
     void applyUntil(long position) throws IOException {
         long now = 0;
         long committedNanos = Stopwatch.nanos();
+        LongConsumer outer = LargeRows.ask(applier::reserveForRow);
         try {
             while (commands.position() < position || applier.isWithinUnit()) {
                 byte[][] args = commands.next(applier.db(), applier.spareBytes());
@@ -61,6 +64,7 @@ final class ReplayPass implements Closeable {
             applier.commit(now);
             throw applier.tooLarge(new byte[0]);
         } finally {
+            LargeRows.ask(outer);
             applier.abandon();
         }
     }

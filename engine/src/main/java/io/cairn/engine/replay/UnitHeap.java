@@ -6,14 +6,14 @@ import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
 
 /**
- * The heap reservation for the atomic unit that a {@link CommandApplier} is working on. A small unit has none.
+ * The heap reservation for the atomic unit that a {@link CommandApplier} or a slot import is working on. A small unit has none.
  *
  * <p>The unit has already succeeded on a primary, so it cannot be refused. It waits a limited time for the other
  * consumers, and then overdraws the budget.
  *
  * <p><i>Confined to the applier's thread.</i>
  */
-final class UnitHeap {
+public final class UnitHeap {
     /** The heap that is left to the buffers of the replication link. */
     private static final long LINK_BYTES = 6 << 20;
 
@@ -24,26 +24,27 @@ final class UnitHeap {
      * The heap that a replica allows a unit for its commands and changes. A primary with the same heap accepts no more
      * by default. A larger unit would exhaust the heap, and would do so again at every start.
      */
-    static final long MAX_BYTES = HeapLimit.APPLIER.bytes(Math.max(MIN_HEAP_BYTES, HeapLimit.heapBytes() - LINK_BYTES));
+    public static final long MAX_BYTES =
+            HeapLimit.APPLIER.bytes(Math.max(MIN_HEAP_BYTES, HeapLimit.heapBytes() - LINK_BYTES));
 
     /** The wait of a thread that others depend on, possibly the very clients that hold the budget. */
-    static final long SHORT_WAIT_MILLIS = 1_000;
+    public static final long SHORT_WAIT_MILLIS = 1_000;
 
     private final HeapAccount account = HeapBudget.PROCESS.open(HeapLimit.APPLIER);
     private long reservedBytes;
     private boolean isOverdrawn;
 
     /** Returns whether a unit of this size needs a larger reservation. */
-    boolean lacks(long bytes) {
+    public boolean lacks(long bytes) {
         return bytes > reservedBytes + LargeRows.THRESHOLD_BYTES;
     }
 
-    boolean isReserved() {
+    public boolean isReserved() {
         return reservedBytes > 0;
     }
 
     /** Raises the reservation to the given size. */
-    void reserve(long bytes, long waitMillis) {
+    public void reserve(long bytes, long waitMillis) {
         if (bytes > reservedBytes) {
             reservedBytes = bytes;
             long totalBytes = Math.min(bytes, MAX_BYTES);
@@ -54,7 +55,7 @@ final class UnitHeap {
         }
     }
 
-    void release() {
+    public void release() {
         reservedBytes = 0;
         isOverdrawn = false;
         account.resize(0);

@@ -18,7 +18,10 @@ public final class UnitScanner {
     /** More than the longest control command and any database index, and enough for {@link ValueType#ofCommand}. */
     private static final int WORD_BYTES = 11;
 
-    private final RequestDecoder decoder = RequestDecoder.ofStream(WORD_BYTES, UnitScanner::keptBytes);
+    /** A JSON command with more arguments counts as ambiguous without a look at the others. */
+    private static final int MAX_ARGS = 4096;
+
+    private final RequestDecoder decoder = RequestDecoder.ofStream(MAX_ARGS, WORD_BYTES, UnitScanner::keptBytes);
     private final boolean stopsAtMessages;
     private final StreamState stream;
     private int unitDb;
@@ -49,7 +52,8 @@ public final class UnitScanner {
         unitEnd = -1;
         for (byte[][] args = next(buffer); args != null; args = next(buffer)) {
             if (stream.advance(args) == ControlCommand.OTHER) {
-                isUnitAmbiguous |= ValueType.ofCommand(args[0]) == ValueType.JSON && JsonDialect.mayAffect(args);
+                isUnitAmbiguous |= ValueType.ofCommand(args[0]) == ValueType.JSON
+                        && (args.length == MAX_ARGS || JsonDialect.mayAffect(args));
             }
             if (!stream.isWithinUnit()) {
                 unitEnd = buffer.position();

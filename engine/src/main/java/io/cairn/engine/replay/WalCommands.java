@@ -91,7 +91,7 @@ public final class WalCommands implements Closeable {
     }
 
     /** Sets the receiver of the heap that a command will take once its current argument is allocated. */
-    void beforeAllocating(LongConsumer receiver) {
+    public void beforeAllocating(LongConsumer receiver) {
         reserve = receiver;
     }
 

@@ -68,6 +68,7 @@ public final class RequestDecoder {
     private @Nullable Function<byte[], IntUnaryOperator> keptBytesByName;
     private IntUnaryOperator keptBytesByIndex = index -> 0; // for the current command
     private int keptNameBytes;
+    private int maxKeptArgs = Integer.MAX_VALUE;
     private int keptBytes;
 
     private byte[][] args = NO_ARGS;
@@ -112,10 +113,15 @@ public final class RequestDecoder {
         return decoder;
     }
 
-    /** Like {@link #ofStream(int)}, with a number of bytes that depends on the command's name and the argument's index. */
-    public static RequestDecoder ofStream(int keptNameBytes, Function<byte[], IntUnaryOperator> keptBytesByName) {
+    /**
+     * Like {@link #ofStream(int)}, with a number of bytes that depends on the command's name and the argument's index. It
+     * omits the arguments after the first {@code maxArgs}, so its heap does not depend on the commands.
+     */
+    public static RequestDecoder ofStream(
+            int maxArgs, int keptNameBytes, Function<byte[], IntUnaryOperator> keptBytesByName) {
         RequestDecoder decoder = ofStream(keptNameBytes);
         decoder.keptNameBytes = keptNameBytes;
+        decoder.maxKeptArgs = maxArgs;
         decoder.keptBytesByName = keptBytesByName;
         return decoder;
     }
@@ -375,7 +381,8 @@ public final class RequestDecoder {
     }
 
     private byte[][] complete() {
-        byte[][] request = args.length == count ? args : Arrays.copyOf(args, count);
+        int kept = Math.min(count, maxKeptArgs);
+        byte[][] request = args.length == kept ? args : Arrays.copyOf(args, kept);
         args = NO_ARGS;
         allowedBytes = freeBytes;
         grantedBytes = 0;
@@ -462,6 +469,10 @@ public final class RequestDecoder {
     }
 
     private void add(byte[] arg) {
+        if (filled >= maxKeptArgs) {
+            filled++;
+            return;
+        }
         if (filled == args.length) {
             args = Arrays.copyOf(args, (int) Math.min(count, args.length * 2L));
         }

@@ -10,6 +10,8 @@ import io.cairn.testing.Seeded;
 import java.io.ByteArrayOutputStream;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -18,6 +20,21 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class UnitScannerTest {
+    @Test
+    void findsTheEndOfACommandWithMoreArgumentsThanItKeeps() {
+        Stream stream = new Stream(new SplittableRandom(0));
+        String[] words = Collections.nCopies(10_000, "1").toArray(String[]::new);
+        UnitScanner scanner = new UnitScanner(0, false);
+        for (String name : List.of("SADD", "JSON.ARRAPPEND")) {
+            words[0] = name;
+            stream.bytes.reset();
+            stream.command(words);
+            scanner.scan(ByteBuffer.wrap(stream.bytes.toByteArray()));
+            assertEquals(stream.bytes.size(), scanner.unitEnd());
+            assertEquals(name.startsWith("JSON"), scanner.takeIsAmbiguous());
+        }
+    }
+
     /** A random stream, and which database is selected where each of its units ends. */
     private static final class Stream {
         final SplittableRandom random;

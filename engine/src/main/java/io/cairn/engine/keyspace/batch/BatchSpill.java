@@ -49,6 +49,8 @@ final class BatchSpill {
 
     private static final long UNSPILLED_BYTES = HeapLimit.UNSPILLED_ROWS.bytes();
 
+    private static final long BUFFERED_BYTES = HeapLimit.BUFFERED_COMMIT.bytes();
+
     private final EngineContext context;
     private final KeyspaceAccess access;
     private final MetaOverlay metas;
@@ -129,10 +131,13 @@ final class BatchSpill {
                 && disk.corruption().files().isEmpty();
     }
 
-    /** Completes the spill of a batch that is about to commit, if it has one. */
+    /**
+     * Completes the spill of a batch that is about to commit, if it has one. A command that could not spill while it ran does
+     * so now if it has very many rows, because the write buffer would take nearly as much heap for them again.
+     */
     void beforeCommit(long heldBytes) {
 
-        if (spill != null || (heldBytes > FORCED_BYTES && isPossible())) {
+        if (spill != null || (heldBytes > Math.min(FORCED_BYTES, BUFFERED_BYTES) && isPossible())) {
             spillElements();
         }
     }

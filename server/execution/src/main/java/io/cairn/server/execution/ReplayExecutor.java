@@ -208,6 +208,14 @@ public final class ReplayExecutor implements CommandExecutor {
     }
 
     @Override
+    public boolean copiesArguments(byte[][] args) {
+        CommandTable.Entry entry = find(args);
+        return entry != null
+                && !entry.command().group().equals("string")
+                && !entry.command().name().startsWith("restore"); // it reserves the heap for each element
+    }
+
+    @Override
     public boolean readsValues(byte[][] args) {
         CommandTable.Entry entry = find(args);
         return entry != null && !entry.command().headsOnly().test(args);

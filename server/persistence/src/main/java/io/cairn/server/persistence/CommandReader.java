@@ -2,6 +2,9 @@ package io.cairn.server.persistence;
 
 import io.cairn.engine.replay.WalCommands;
 import io.cairn.engine.resp.ProtocolException;
+import io.cairn.engine.resp.RequestTooLargeException;
+import io.cairn.engine.rows.ElementHeap;
+import io.cairn.platform.heap.HeapLimit;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -17,6 +20,15 @@ import org.jspecify.annotations.Nullable;
 interface CommandReader extends Closeable {
     /** The most trailing whitespace that is tolerated as left by an editor. */
     int BLANK_BYTES_MAX = 1024;
+
+    /** The heap that the arguments of one command may take. */
+    long MAX_COMMAND_BYTES = HeapLimit.APPLIER.bytes();
+
+    /** Returns the failure for a command that exceeds {@link #MAX_COMMAND_BYTES}. */
+    static IOException tooLarge(Path file, String place) {
+        return new IOException("file " + file + ", " + place + ": the command needs more than "
+                + (MAX_COMMAND_BYTES >> 20) + " MB of heap: raise memory-budget, or -Xmx for a tool");
+    }
 
     /**
      * Returns the next command, or null at the end of the file.
@@ -39,6 +51,8 @@ interface CommandReader extends Closeable {
      */
     static CommandReader ofProtocol(Path file, long from) throws IOException {
         WalCommands commands = new WalCommands(new FileInput(file, from));
+        ElementHeap heap = new ElementHeap();
+        commands.beforeAllocating(heap::cover);
         return new CommandReader() {
             @Override
             public byte @Nullable [][] next() throws IOException {
@@ -46,8 +60,11 @@ interface CommandReader extends Closeable {
                     // Skips consecutive annotations.
                 }
                 long position = commands.position();
+                heap.release();
                 try {
-                    return commands.next();
+                    return commands.next(MAX_COMMAND_BYTES);
+                } catch (RequestTooLargeException e) {
+                    throw tooLarge(file, place(position));
                 } catch (ProtocolException e) {
                     if (isBlank(position)) {
                         return null;
@@ -72,6 +89,7 @@ interface CommandReader extends Closeable {
 
             @Override
             public void close() throws IOException {
+                heap.close();
                 commands.close();
             }
         };

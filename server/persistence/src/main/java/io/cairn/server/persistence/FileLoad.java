@@ -343,6 +343,9 @@ public final class FileLoad implements InitialData {
                     applier.take(
                             args, bytesBefore + reader.position(), batch.clock().wallMillis());
                 } catch (UnitFailedException e) {
+                    if (e.isTooLarge()) {
+                        throw e; // A valid command is never skipped.
+                    }
                     failed(file, reader.place(e.position() - bytesBefore), e);
                     applier = applier(batch, reader, applier.db());
                 }
@@ -358,6 +361,8 @@ public final class FileLoad implements InitialData {
                 leaveOut(file, whole, bytes, isLast);
             }
             applier.commit(batch.clock().wallMillis());
+        } catch (UnitFailedException e) {
+            throw new IOException("file " + file + ", " + reader.place(whole) + ": " + e.getMessage(), e);
         } catch (TruncatedInputException e) {
             if (TornEnd.isFollowed(file, begun)) {
                 throw corrupt(file, reader.place(begun), "an incomplete command is followed by other commands", e);
@@ -373,7 +378,8 @@ public final class FileLoad implements InitialData {
 
     private CommandApplier applier(CommittableBatch batch, CommandReader reader, int db) {
         return new CommandApplier(batch, executor, (offset, isSynced) -> {}, bytesBefore + reader.position(), db)
-                .withDialects(position -> JsonDialect.CURRENT);
+                .withDialects(position -> JsonDialect.CURRENT)
+                .forFile();
     }
 
     /** Counts a failed command, or rejects the file. */

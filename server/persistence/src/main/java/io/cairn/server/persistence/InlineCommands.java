@@ -9,6 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,7 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class InlineCommands implements CommandReader {
     private static final int FIRST_BYTES = 1 << 18;
-    private static final int MAX_BYTES = Integer.MAX_VALUE - 16;
+
+    /** A line is on the heap as text, as words and as rows, and its buffer grows by copying. */
+    private static final int MAX_BYTES = (int) Math.min(Integer.MAX_VALUE - 16, MAX_COMMAND_BYTES / 4);
+
+    private static final int WORD_BYTES = 32;
 
     private final Path file;
     private final long start;
@@ -63,6 +68,9 @@ final class InlineCommands implements CommandReader {
                 return null;
             }
             lines++;
+            if (end - at > FIRST_BYTES && blanks(at, end) * WORD_BYTES > MAX_COMMAND_BYTES / 2) {
+                throw CommandReader.tooLarge(file, place(position()));
+            }
             List<byte[]> words = words(at, end);
             if (words == null) {
                 throw new ProtocolException("unbalanced quotes, or no space after a closing quote");
@@ -72,6 +80,12 @@ final class InlineCommands implements CommandReader {
                 return words.toArray(byte[][]::new);
             }
         }
+    }
+
+    private long blanks(int from, int to) {
+        return IntStream.range(from, to)
+                .filter(i -> buffer[i] == ' ' || buffer[i] == '\t')
+                .count();
     }
 
     private static boolean isComment(byte[] word) {
@@ -117,7 +131,7 @@ final class InlineCommands implements CommandReader {
             at = 0;
         } else if (limit == buffer.length) {
             if (limit == MAX_BYTES) {
-                throw new ProtocolException("the line is too long");
+                throw CommandReader.tooLarge(file, "position " + position());
             }
             buffer = Arrays.copyOf(buffer, (int) Math.min(MAX_BYTES, 2L * limit));
         }

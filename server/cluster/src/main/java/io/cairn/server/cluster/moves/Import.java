@@ -1,7 +1,9 @@
 package io.cairn.server.cluster.moves;
 
 import io.cairn.engine.replay.CommandPrefetcher;
+import io.cairn.engine.replay.UnitHeap;
 import io.cairn.engine.resp.RequestDecoder;
+import io.cairn.engine.resp.RequestTooLargeException;
 import io.cairn.platform.time.Clock;
 import io.cairn.platform.time.Stopwatch;
 import io.cairn.server.cluster.ClusterControl;
@@ -13,6 +15,7 @@ import io.cairn.server.session.Session;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +38,7 @@ import org.slf4j.LoggerFactory;
 final class Import {
     private static final Logger LOG = LoggerFactory.getLogger(Import.class);
     private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
     private static final int INPUT_BYTES = 256 << 10;
 
     /** The timeout for persisting and replicating the snapshot, of which replicas may have much left to apply. */
@@ -87,6 +91,10 @@ final class Import {
 
     /** Processes received input for one time slice. Returns whether more may be pending. */
     boolean run() {
+        if (writes.isBusyBeside(move)) {
+            LockSupport.parkNanos(TURN_NANOS);
+            return true;
+        }
         long startNanos = Stopwatch.nanos();
         boolean isLast = link.isClosed();
         try {
@@ -104,6 +112,8 @@ final class Import {
             if (isLast) {
                 fail("Connection lost to source");
             }
+        } catch (RequestTooLargeException e) {
+            fail("A command or an element exceeds the heap of the target: raise its memory-budget");
         } catch (CommandException e) {
             fail("Failed to process command during slot migration. " + e.reply());
         } catch (RuntimeException | Error e) {
@@ -140,6 +150,9 @@ final class Import {
 
     private void end() {
         isOver = true;
+        decoder.abandon();
+        writes.abandon();
+        writes.releaseHeap(move);
         link.close();
     }
 
@@ -151,6 +164,7 @@ final class Import {
                 input.flip();
                 for (byte[][] args = decode(); args != null; args = decode()) {
                     take(args);
+                    writes.releaseHeap(move);
                     if (isOver) {
                         return;
                     }
@@ -164,8 +178,13 @@ final class Import {
 
     private byte @Nullable [][] decode() {
         int from = input.position();
+        decoder.failAbove(UnitHeap.MAX_BYTES / 2);
         byte[][] args = decoder.next(input);
         position += input.position() - from;
+        if (args != null || decoder.isWithinRequest()) {
+            writes.reserveForCommand(move, decoder.requestHeapBytes());
+            decoder.expectAll();
+        }
         return args;
     }
 

@@ -8,7 +8,9 @@ import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.CommandPrefetcher;
+import io.cairn.engine.replay.UnitHeap;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.acl.Denial;
 import io.cairn.server.command.CommandException;
@@ -22,6 +24,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the commands from a migration source as a replica would, and appends them to the WAL unchanged. To replicas
@@ -40,6 +43,9 @@ final class ImportedWrites {
     private final Supplier<CommandTable> table;
     private final BooleanSupplier ends;
     private final CommittableBatch batch;
+    private final UnitHeap heap = new UnitHeap();
+    private @Nullable SlotMove heapOwner;
+    private long argumentBytes;
     private int commands;
 
     /**
@@ -88,7 +94,7 @@ final class ImportedWrites {
         lock(move, entry, db, args);
         CommittableBatch.Mark mark = batch.mark();
         try {
-            batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), 0, bytes -> {});
+            batch.needs().limitUnit(HeapLimit.APPLIER.bytes(), argumentBytes, this::reserveForChanges);
             batch.allowSpill();
             executor.execute(batch, db, args);
             then.accept(batch);
@@ -106,6 +112,33 @@ final class ImportedWrites {
         batch.endUnit();
         if (++commands >= COMMANDS_PER_COMMIT || batch.needs().isFull()) {
             commit();
+        }
+    }
+
+    /** Reserves heap for the next command, whose arguments take this much so far, and for the rows that copy them. */
+    void reserveForCommand(SlotMove move, long bytes) {
+        heapOwner = move;
+        argumentBytes = bytes;
+        if (heap.lacks(2 * bytes)) {
+            commit();
+            heap.reserve(2 * bytes, HeapAccount.CLAIM_MILLIS);
+        }
+    }
+
+    private void reserveForChanges(long bytes) {
+        heap.reserve(argumentBytes + bytes, UnitHeap.SHORT_WAIT_MILLIS);
+    }
+
+    /** Returns whether another import is receiving a large command. They take turns, because each may need half of the heap. */
+    boolean isBusyBeside(SlotMove move) {
+        return heap.isReserved() && heapOwner != move;
+    }
+
+    /** Releases the heap of the last command, or of an import that has ended. */
+    void releaseHeap(SlotMove move) {
+        if (heap.isReserved() && heapOwner == move) {
+            commit();
+            heap.release();
         }
     }
 

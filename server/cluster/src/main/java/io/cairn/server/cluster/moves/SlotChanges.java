@@ -3,6 +3,7 @@ package io.cairn.server.cluster.moves;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.engine.keyspace.batch.SlotControlRecord;
 import io.cairn.engine.replay.WalCommands;
+import io.cairn.engine.rows.ElementHeap;
 import io.cairn.server.command.Call;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
@@ -31,6 +32,7 @@ final class SlotChanges implements Closeable {
     private static final int IDMP_ARGUMENTS = 3;
 
     private final WalCommands commands;
+    private final ElementHeap heap = new ElementHeap();
     private final Pin pin;
     private final BitSet slots;
     private final CommandTable table;
@@ -38,6 +40,7 @@ final class SlotChanges implements Closeable {
 
     private SlotChanges(WalCommands commands, Pin pin, BitSet slots, CommandTable table, boolean knowsProducers) {
         this.commands = commands;
+        commands.beforeAllocating(heap::cover);
         this.pin = pin;
         this.slots = slots;
         this.table = table;
@@ -67,6 +70,7 @@ final class SlotChanges implements Closeable {
 
     /** Returns the next command, or {@link #NONE} if it does not affect the slots or the end of the WAL is reached. */
     byte[][] next() throws IOException {
+        heap.release();
         byte[][] args = commands.next();
         return args == null || args.length == 0 ? NONE : ofSlots(args);
     }
@@ -151,6 +155,7 @@ final class SlotChanges implements Closeable {
 
     @Override
     public void close() throws IOException {
+        heap.close();
         pin.close();
         commands.close();
     }
