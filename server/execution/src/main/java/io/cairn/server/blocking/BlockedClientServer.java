@@ -186,12 +186,21 @@ public final class BlockedClientServer {
     private void serve(int db, byte[] key, ValueType type) {
         Waiter waiter = waiters.next(db, type, key, 0);
         while (waiter != null) {
+            if (!claimed.isEmpty() && hasUnreservedRows()) {
+                batch.context().changes().changed(db, key); // The next batch serves the others.
+                return;
+            }
             offer(waiter, key);
             if (typeOf(db, key) != type) {
                 return; // the key is exhausted
             }
             waiter = waiters.next(db, type, key, waiter.number());
         }
+    }
+
+    /** Whether the batch runs for no client, so that nothing limits the large rows that it reads, and has read one. */
+    private boolean hasUnreservedRows() {
+        return batch.needs().givenBytes() == Long.MAX_VALUE && batch.needs().heldBytes() > 0;
     }
 
     private void notifyKeyLost(int db, byte[] key, ValueType type) {

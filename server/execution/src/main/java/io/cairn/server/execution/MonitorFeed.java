@@ -1,6 +1,7 @@
 package io.cairn.server.execution;
 
 import io.cairn.engine.keyspace.batch.CommandBatch;
+import io.cairn.platform.heap.HeapLimit;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.pubsub.MonitorLine;
@@ -18,6 +19,8 @@ import java.time.Instant;
 final class MonitorFeed {
     private static final String ESCAPED = "\n\r\t\u0007\b\"\\";
     private static final String LETTERS = "nrtab\"\\";
+
+    private static final long MAX_ARGUMENT_BYTES = HeapLimit.MONITORED_ARGUMENTS.bytes();
 
     private MonitorFeed() {}
 
@@ -41,12 +44,27 @@ final class MonitorFeed {
         String micros = Integer.toString(1_000_000 + now.getNano() / 1000);
         line.append(now.getEpochSecond()).append('.').append(micros, 1, micros.length());
         line.append(" [").append(db).append(' ').append(from).append(']');
-        for (byte[] arg : entry.command().secrets().redact(args)) {
-            line.append(" \"");
-            append(line, arg);
-            line.append('"');
-        }
+        appendArguments(line, entry.command().secrets().redact(args), MAX_ARGUMENT_BYTES);
         batch.events().announce(new MonitorLine(line.toString()));
+    }
+
+    /** Appends the first {@code maxBytes} of the arguments, and says what it omits, as SLOWLOG does. */
+    static void appendArguments(StringBuilder line, byte[][] args, long maxBytes) {
+        long left = maxBytes;
+        for (int i = 0; i < args.length; i++) {
+            if (left <= 0) {
+                line.append(" \"... (").append(args.length - i).append(" more arguments)\"");
+                return;
+            }
+            int shown = (int) Math.min(left, args[i].length);
+            line.append(" \"");
+            append(line, args[i], shown);
+            if (shown < args[i].length) {
+                line.append("... (").append(args[i].length - shown).append(" more bytes)");
+            }
+            line.append('"');
+            left -= shown + 1;
+        }
     }
 
     private static String caller(Session session) {
@@ -57,8 +75,9 @@ final class MonitorFeed {
         return address.startsWith("/") ? "unix:" + address.substring(0, address.lastIndexOf(':')) : address;
     }
 
-    private static void append(StringBuilder line, byte[] arg) {
-        for (byte b : arg) {
+    private static void append(StringBuilder line, byte[] arg, int length) {
+        for (int i = 0; i < length; i++) {
+            byte b = arg[i];
             int at = ESCAPED.indexOf(b);
             if (at >= 0) {
                 line.append('\\').append(LETTERS.charAt(at));
