@@ -7,27 +7,32 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowView;
+import io.cairn.engine.types.element.Packed;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Sends a stored stream to an entry sink, row by row.
+ * Sends a stored stream to an entry sink, row by row. All groups, consumers and producers share one cursor per kind of row.
  *
  * <p><i>Confined to the calling thread.</i>
  */
-final class StreamDrain {
+final class StreamDrain implements AutoCloseable {
     private final RowView view;
     private final EntrySink sink;
     private final long version;
     private final boolean hasEntries;
     private final Set<ByteBuffer> nackedIn = new HashSet<>();
+    private final Map<Byte, RowCursor> cursors = new HashMap<>();
 
     private StreamDrain(RowView view, EntrySink sink, long version, boolean hasEntries) {
         this.view = view;
@@ -37,41 +42,43 @@ final class StreamDrain {
     }
 
     static void drain(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
+        try (StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true)) {
+            drain.all(db, key, row);
+        }
+    }
+
+    private void all(int db, byte[] key, byte[] row) throws IOException {
         StreamPart.State state = StreamMeta.state(row);
-        StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), true);
-        ProducerState producers = StreamMeta.producers(row);
-        boolean hasProducers = !producers.equals(ProducerState.NONE);
+        boolean hasProducers = StoredStream.hasProducers(row);
         if (sink.wantsMissingEntries() && (state.groups() > 0 || hasProducers)) {
-            drain.missingEntries(db, key, state, StreamRows.PENDING, cursor -> StreamRows.id(cursor.key()));
-            drain.missingEntries(
-                    db, key, state, StreamRows.ORDER, cursor -> messageId(ByteBuffer.wrap(cursor.value())));
+            missingEntries(db, key, state, StreamRows.PENDING, cursor -> StreamRows.id(cursor.key()));
+            missingEntries(db, key, state, StreamRows.ORDER, cursor -> messageId(ByteBuffer.wrap(cursor.value())));
         }
         sink.begin(db, key, MetaRow.expireAtMillis(row), ValueType.STREAM, state.length());
         if (state.groups() > 0) {
-            drain.findNacked();
+            findNacked();
         }
-        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), drain.isPlain(state), hasProducers, drain.nackedIn));
-        drain.entries(state);
+        sink.part(new StreamPart.Head(StreamMeta.widestBytes(row), isPlain(state), hasProducers, nackedIn));
+        entries(state);
         sink.part(state);
-        drain.groups(state);
-        if (hasProducers) {
-            drain.producers(producers);
-        }
-        sink.end();
+        rest(row);
     }
 
     /** Sends the groups, consumers and producers as those of a stream that never had entries or pending entries. */
     static void drainGroups(int db, byte[] key, byte[] row, RowView view, EntrySink sink) throws IOException {
-        StreamPart.State state = StreamMeta.state(row);
-        StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), false);
-        ProducerState producers = StreamMeta.producers(row);
-        boolean hasProducers = !producers.equals(ProducerState.NONE);
+        long groups = StreamMeta.state(row).groups();
         sink.begin(db, key, MetaRow.NO_EXPIRY, ValueType.STREAM, 0);
-        sink.part(new StreamPart.Head(0, false, hasProducers));
-        sink.part(new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, state.groups()));
-        drain.groups(state);
-        if (hasProducers) {
-            drain.producers(producers);
+        sink.part(new StreamPart.Head(0, false, StoredStream.hasProducers(row)));
+        sink.part(new StreamPart.State(0, StreamId.ZERO, StreamId.ZERO, StreamId.ZERO, 0, groups));
+        try (StreamDrain drain = new StreamDrain(view, sink, MetaRow.version(row), false)) {
+            drain.rest(row);
+        }
+    }
+
+    private void rest(byte[] row) throws IOException {
+        groups(StreamMeta.state(row));
+        if (StoredStream.hasProducers(row)) {
+            producers(StreamMeta.producers(row));
         }
         sink.end();
     }
@@ -87,7 +94,8 @@ final class StreamDrain {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
                 StreamId id = idOf.apply(cursor);
                 boolean isTrimmed = state.length() == 0 || id.isBefore(state.firstId());
-                if (isTrimmed || view.get(Family.ROWS, StreamRows.entryKey(version, id), ReadMode.DISK) == null) {
+                byte[] entryKey = StreamRows.entryKey(version, id);
+                if (isTrimmed || LargeRows.length(() -> view.get(Family.ROWS, entryKey, ReadMode.DISK)) < 0) {
                     sink.missingEntry(db, key, id);
                 }
             }
@@ -132,11 +140,19 @@ final class StreamDrain {
         byte[] from = StreamRows.entryKey(version, state.firstId());
         try (RowCursor cursor = cursor(from, StreamRows.end(version, StreamRows.ENTRY))) {
             for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                sink.part(new StreamPart.Entry(StreamRows.id(cursor.key()), StreamRows.words(cursor.value())));
+                sink.part(new StreamPart.Entry(StreamRows.id(cursor.key()), words(cursor.value())));
                 sent++;
             }
         }
         expect("entries", state.length(), sent);
+    }
+
+    private static byte[][] words(byte[] value) {
+        long overheadBytes = 2L * new Packed(value, 0).count() * StreamPart.Entry.WORD_BYTES;
+        if (overheadBytes > LargeRows.THRESHOLD_BYTES) { // a reservation counts twice
+            LargeRows.reading((int) Math.min(Integer.MAX_VALUE, value.length + overheadBytes / 2));
+        }
+        return StreamRows.words(value);
     }
 
     private void groups(StreamPart.State state) throws IOException {
@@ -160,34 +176,23 @@ final class StreamDrain {
         long pending = pending(row.getLong());
         long consumers = row.getLong();
         sink.part(new StreamPart.Group(name, lastId, entriesRead, pending));
-        byte[] scope = StreamRows.scope(version, StreamRows.PENDING, name);
-        long sent = 0;
-        try (RowCursor cursor = pending(scope)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                byte[] value = cursor.value();
-                sink.part(new StreamPart.Pending(
-                        StreamRows.id(cursor.key()), StreamRows.deliveredMillis(value), StreamRows.deliveries(value)));
-                sent++;
-            }
-        }
-        expect("pending entries", pending, sent);
+        scan(
+                "pending entries",
+                pending,
+                StreamRows.scope(version, StreamRows.PENDING, name),
+                (key, value) -> sink.part(new StreamPart.Pending(
+                        StreamRows.id(key), StreamRows.deliveredMillis(value), StreamRows.deliveries(value))));
         sink.part(new StreamPart.Consumers(consumers));
-        scope = StreamRows.scope(version, StreamRows.CONSUMER, name);
-        sent = 0;
-        try (RowCursor cursor = cursor(scope, StreamRows.prefixEnd(scope))) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                byte[] key = cursor.key();
-                consumer(name, Arrays.copyOfRange(key, scope.length, key.length), cursor.value());
-                sent++;
-            }
-        }
-        expect("consumers", consumers, sent);
+        byte[] scope = StreamRows.scope(version, StreamRows.CONSUMER, name);
+        scan(
+                "consumers",
+                consumers,
+                scope,
+                (key, value) -> consumer(name, Arrays.copyOfRange(key, scope.length, key.length), value));
         if (nackedIn.contains(ByteBuffer.wrap(name))) {
-            try (RowCursor cursor = pending(StreamRows.scope(version, StreamRows.QUEUED, name))) {
-                for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                    sink.part(new StreamPart.Nacked(StreamRows.id(cursor.key())));
-                }
-            }
+            scan(
+                    StreamRows.scope(version, StreamRows.QUEUED, name),
+                    (key, _) -> sink.part(new StreamPart.Nacked(StreamRows.id(key))));
         }
     }
 
@@ -195,23 +200,15 @@ final class StreamDrain {
         StreamConsumer consumer = new StreamConsumer(name, row);
         long pending = pending(consumer.pending());
         sink.part(new StreamPart.Consumer(name, consumer.seenMillis(), consumer.activeMillis(), pending));
-        byte[] scope = StreamRows.claims(version, group, name);
-        long sent = 0;
-        try (RowCursor cursor = pending(scope)) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                sink.part(new StreamPart.Claimed(StreamRows.id(cursor.key())));
-                sent++;
-            }
-        }
-        expect("entries of a consumer", pending, sent);
+        scan(
+                "entries of a consumer",
+                pending,
+                StreamRows.claims(version, group, name),
+                (key, _) -> sink.part(new StreamPart.Claimed(StreamRows.id(key))));
     }
 
     private long pending(long counted) {
         return hasEntries ? counted : 0;
-    }
-
-    private RowCursor pending(byte[] scope) {
-        return cursor(scope, hasEntries ? StreamRows.prefixEnd(scope) : scope);
     }
 
     private void producers(ProducerState state) throws IOException {
@@ -232,19 +229,49 @@ final class StreamDrain {
 
     private void producer(byte[] name, long messages) throws IOException {
         sink.part(new StreamPart.Producer(name, messages));
-        byte[] scope = StreamRows.scope(version, StreamRows.ORDER, name);
-        long sent = 0;
-        try (RowCursor cursor = cursor(scope, StreamRows.prefixEnd(scope))) {
-            for (cursor.seekToFirst(); cursor.valid(); cursor.next()) {
-                ByteBuffer row = ByteBuffer.wrap(cursor.value());
-                StreamId id = messageId(row);
-                byte[] message = new byte[row.remaining()];
-                row.get(message);
-                sink.part(new StreamPart.Message(message, id));
-                sent++;
-            }
+        scan("messages of a producer", messages, StreamRows.scope(version, StreamRows.ORDER, name), (_, value) -> {
+            ByteBuffer row = ByteBuffer.wrap(value);
+            StreamId id = messageId(row);
+            sink.part(new StreamPart.Message(Arrays.copyOfRange(value, row.position(), value.length), id));
+        });
+    }
+
+    private interface RowVisitor {
+        void visit(byte[] key, byte[] value) throws IOException;
+    }
+
+    /** Visits the rows with a prefix, whose number is known. */
+    private void scan(String what, long counted, byte[] scope, RowVisitor visitor) throws IOException {
+        expect(what, counted, counted == 0 ? 0 : scan(scope, visitor));
+    }
+
+    /** Visits the rows with a prefix, and returns their number. */
+    private long scan(byte[] scope, RowVisitor visitor) throws IOException {
+        RowCursor cursor = cursors.get(scope[StreamRows.KIND_AT]);
+        if (cursor == null) {
+            byte kind = scope[StreamRows.KIND_AT];
+            cursor = cursor(StreamRows.start(version, kind), StreamRows.end(version, kind));
+            cursors.put(kind, cursor);
+            cursor.seek(scope);
+        } else if (!isWithin(cursor, scope)) { // otherwise the previous scope has ended at the start of this one
+            cursor.seek(scope);
         }
-        expect("messages of a producer", messages, sent);
+        long rows = 0;
+        for (; isWithin(cursor, scope); cursor.next(), rows++) {
+            visitor.visit(cursor.key(), cursor.value());
+        }
+        return rows;
+    }
+
+    private static boolean isWithin(RowCursor cursor, byte[] scope) {
+        return cursor.valid()
+                && cursor.key().length >= scope.length
+                && Arrays.equals(cursor.key(), 0, scope.length, scope, 0, scope.length);
+    }
+
+    @Override
+    public void close() {
+        cursors.values().forEach(RowCursor::close);
     }
 
     private RowCursor cursor(byte[] from, byte[] to) {

@@ -4,8 +4,11 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ModuleValue;
 import io.cairn.engine.entry.StreamPart;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommandBatch;
 import io.cairn.engine.types.DataTypes;
+import io.cairn.engine.types.element.BatchElements;
+import io.cairn.engine.types.stream.StreamSize;
 import java.io.IOException;
 import java.io.InputStream;
 
@@ -44,6 +47,9 @@ final class ValueSize implements EntrySink {
      * @param samples number of elements to read; the rest are assumed to have the same average size
      */
     static long of(CommandBatch batch, byte[] row, long samples) {
+        if (MetaRow.type(row) == ValueType.STREAM) {
+            return StreamSize.of(row, new BatchElements(batch), samples);
+        }
         ValueSize size = new ValueSize(samples);
         try {
             DataTypes.drain(batch, 0, new byte[0], row, size);
@@ -107,10 +113,8 @@ final class ValueSize implements EntrySink {
     }
 
     @Override
-    public void part(StreamPart part) throws IOException {
-        if (part instanceof StreamPart.Entry entry) {
-            add(entry.words());
-        }
+    public void part(StreamPart part) {
+        throw new IllegalStateException("a stream is not drained for its size");
     }
 
     @Override

@@ -76,7 +76,7 @@ final class MemoryCommandsIT {
             assertEquals(":36019\r\n", wire.call("MEMORY", "USAGE", "set"));
             assertEquals(":36019\r\n", wire.call("MEMORY", "USAGE", "set", "SAMPLES", "0"));
             wire.call("XADD", "stream", "1-1", "field", "value");
-            assertEquals(":40\r\n", wire.call("MEMORY", "USAGE", "stream"));
+            assertEquals(":52\r\n", wire.call("MEMORY", "USAGE", "stream"));
         }
     }
 }
