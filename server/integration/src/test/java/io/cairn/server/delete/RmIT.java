@@ -231,7 +231,7 @@ class RmIT {
         client.succeed("AUTH", "tenant", "");
         assertEquals("[0, 1]", Endpoint.format(client.call("EVAL", "return redis.call('PRUNE', 0, 'MATCH', 'o*')", 0)));
         assertEquals("[0, 2]", Endpoint.format(client.call("PRUNE", 0, "MATCH", "*")));
-        assertEquals("[other:1, read:1]", keys(client));
+        assertEquals("[other:1, read:1]", keys(connect(node)));
     }
 
     @Test
