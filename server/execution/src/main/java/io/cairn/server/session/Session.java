@@ -299,6 +299,7 @@ public final class Session implements Caller {
     }
 
     /** The authenticated user, or the default user before authentication. */
+    @Override
     public Account account() {
         return account;
     }
