@@ -98,7 +98,7 @@ final class ConfinedUserIT {
                 operator.succeed("ACL", "SETUSER", "tenant", "reset", "on", "nopass", "~t:17:*", "&*", "+@" + category);
                 for (Command command : commands) {
                     if (category.equals("all") || command.categories().contains(category)) {
-                        for (List<String> call : calls(command)) {
+                        for (List<String> call : calls(command, category.equals("all"))) {
                             if (received(server, operator, call).contains(FOREIGN)) {
                                 leaks.add(call + " with @" + category);
                             }
@@ -124,7 +124,7 @@ final class ConfinedUserIT {
         if (!isCluster) {
             return RunningServer.inMemory();
         }
-        RunningServer server = RunningServer.clusterNode();
+        RunningServer server = RunningServer.clusterNode("--appendfsync", "no");
         try (RespClient client = new RespClient(server.port())) {
             client.succeed("CLUSTER", "ADDSLOTSRANGE", 0, 16383);
             Await.awaitText("cluster_state:ok", () -> client.text("CLUSTER", "INFO"));
@@ -138,13 +138,13 @@ final class ConfinedUserIT {
                 .toList();
     }
 
-    /** The probes of a command, and its shortest calls with the tenant's key and with another. */
-    private static Set<List<String>> calls(Command command) {
+    /** The probes of a command, and its shortest call with another tenant's key, and optionally with the tenant's own. */
+    private static Set<List<String>> calls(Command command, boolean usesOwnKey) {
         String name = command.name().replace('|', ' ');
         Set<List<String>> calls = new LinkedHashSet<>();
         PROBES.lines().filter(line -> (line + " ").startsWith(name + " ")).forEach(line -> calls.add(words(line)));
         calls.add(PermissionsIT.call(command, OTHER_KEY));
-        if (!name.equals("migrate")) { // It would open a connection.
+        if (usesOwnKey && !name.equals("migrate")) { // MIGRATE would open a connection.
             calls.add(PermissionsIT.call(command, OWN_KEY));
         }
         return calls;

@@ -5,6 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 
 import io.cairn.server.CapturedLog;
 import io.cairn.server.session.AuditLog;
+import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
@@ -46,6 +49,31 @@ class AuditLogIT {
                             "executed CONFIG SET directive=maxclients value=99" + CLIENT,
                             "executed CONFIG SET directive=masterauth" + CLIENT),
                     log.with(""));
+        }
+    }
+
+    @Test
+    void otherCommandsThatChangeSettingsHaveALine() throws IOException {
+        try (RunningServer member =
+                        RunningServer.start("--group-enabled", "yes", "--cluster-port", "" + FreePort.find());
+                RunningServer single = RunningServer.inMemory();
+                RespClient group = new RespClient(member.port());
+                RespClient client = new RespClient(single.port())) {
+            group.succeed("GROUP", "CREATE");
+            Await.awaitText("OK", () -> Endpoint.format(group.call("ACL", "SETUSER", "bob")));
+            try (CapturedLog log = new CapturedLog(AuditLog.class.getName())) {
+                group.succeed("GROUP", "RESET-SETTINGS", "USER", "bob");
+                for (int repeated = 0; repeated < 2; repeated++) {
+                    client.succeed("REPLICAOF", "127.0.0.1", member.port());
+                }
+                client.succeed("REPLICAOF", "NO", "ONE");
+                assertLinesMatch(
+                        List.of(
+                                "executed GROUP RESET-SETTINGS target=bob changed=1" + CLIENT,
+                                "executed REPLICAOF host=127.0.0.1 port=" + member.port() + CLIENT,
+                                "executed REPLICAOF NO ONE" + CLIENT),
+                        log.with(""));
+            }
         }
     }
 

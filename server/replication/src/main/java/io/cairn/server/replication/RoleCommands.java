@@ -14,6 +14,7 @@ import io.cairn.server.command.Reply;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Session;
 import io.cairn.server.session.Transaction;
 import java.io.IOException;
@@ -71,14 +72,15 @@ final class RoleCommands {
         if (isInGroup.getAsBoolean()) {
             throw new CommandException("ERR REPLICAOF not allowed in a standalone group: use GROUP FAILOVER.");
         }
+        Session session = Session.of(call);
         if (call.is(1, "no") && call.is(2, "one")) {
-            if (defers(call, replication::promote)) {
+            if (defers(call, () -> promote(session))) {
                 return Reply.OK;
             }
             // What is logged is applied first, beside the others, not while they wait; in a transaction that has
             // changed something that is too late.
             CommittableBatch.of(call.batch()).runUnlocked(replication::settle);
-            replication.promote();
+            promote(session);
             return Reply.OK;
         }
         long port = Numbers.parseLongOr(call.arg(2), -1);
@@ -86,15 +88,28 @@ final class RoleCommands {
             throw new CommandException("ERR Invalid master port");
         }
         String host = call.text(1);
-        boolean isSentinel = RoleRules.isSentinel(Session.of(call).name());
-        if (defers(call, () -> follow(host, (int) port, isSentinel)) || follow(host, (int) port, isSentinel)) {
+        if (defers(call, () -> follow(session, host, (int) port)) || follow(session, host, (int) port)) {
             return Reply.OK;
         }
         return Reply.simple("OK Already connected to specified master");
     }
 
-    private boolean follow(String host, int port, boolean isSentinel) {
-        return isSentinel ? replication.followSuccessor(host, port) : replication.follow(host, port);
+    private void promote(Session session) {
+        boolean wasReplica = engine.isReplica();
+        replication.promote();
+        if (wasReplica) {
+            AuditLog.record(session, "REPLICAOF NO ONE");
+        }
+    }
+
+    private boolean follow(Session session, String host, int port) {
+        boolean isChanged = RoleRules.isSentinel(session.name())
+                ? replication.followSuccessor(host, port)
+                : replication.follow(host, port);
+        if (isChanged) {
+            AuditLog.record(session, "REPLICAOF host=" + AuditLog.text(host) + " port=" + port);
+        }
+        return isChanged;
     }
 
     /**

@@ -5,6 +5,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
+import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import java.util.List;
@@ -53,7 +54,11 @@ public record SettingsCommands(
         Session session = Session.of(call);
         session.changesUsers(true);
         try {
-            return Reply.integer(session.transaction().once(call.args(), () -> shared.reset(session, selected)));
+            return Reply.integer(session.transaction().once(call.args(), () -> {
+                int changed = shared.reset(session, selected);
+                AuditLog.record(session, "GROUP RESET-SETTINGS " + selectionText(call) + " changed=" + changed);
+                return changed;
+            }));
         } finally {
             session.changesUsers(false);
         }
@@ -62,6 +67,10 @@ public record SettingsCommands(
     /** Runs GROUP CREATE. */
     public void createGroup(Runnable work) {
         enabled().createGroup(work);
+    }
+
+    private static String selectionText(Call call) {
+        return call.count() == 3 ? "ALL" : (call.is(2, "user") ? "target=" : "directive=") + AuditLog.text(call.arg(3));
     }
 
     private Predicate<Setting> selection(Call call) {
