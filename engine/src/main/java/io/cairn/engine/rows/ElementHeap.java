@@ -3,14 +3,15 @@ package io.cairn.engine.rows;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.platform.heap.HeapLimit;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The heap reservation of a task that passes elements on one at a time, outside a command: a save, an export, a full resync
  * or a load. An element is on the heap twice, as it was read and as it is passed on. A small one needs no reservation.
  *
  * <p>The task cannot be refused, so it overdraws the budget after a bounded wait for other consumers, which may be waiting for
- * it. It waits without a limit for tasks of its own kind, because there can be any number of them, and each holds its element
- * for as long as its receiver takes.
+ * it. It never overdraws beside a task of its own kind, because there can be any number of them. It fails instead if none of
+ * them releases an element for a minute, because a holder may have a receiver that does not read, or be waiting for this task.
  *
  * <p><i>Confined to the task's thread.</i>
  */
@@ -21,6 +22,9 @@ public final class ElementHeap implements AutoCloseable {
     public static final long MAX_BYTES = HeapLimit.ELEMENT.bytes() / COPIES;
 
     private static final Object OVERDRAFT = new Object(); // held by the task that decides on one
+
+    private static final int IDLE_WAITS_MAX = 5;
+    private static final AtomicLong RELEASES = new AtomicLong();
 
     private final HeapBudget budget;
     private final HeapAccount account;
@@ -38,13 +42,19 @@ public final class ElementHeap implements AutoCloseable {
         this.patienceMillis = patienceMillis;
     }
 
-    /** Waits until the reservation covers an element of this length. */
+    /**
+     * Waits until the reservation covers an element of this length.
+     *
+     * @throws StorageException if another task does not release the heap
+     */
     public void cover(long bytes) {
         long wanted = COPIES * bytes;
         if (bytes <= LargeRows.THRESHOLD_BYTES || wanted <= account.bytes()) {
             return;
         }
         isReserved = true;
+        long releases = RELEASES.get();
+        int idleWaits = 0;
         while (!account.awaitResize(wanted, patienceMillis)) {
             synchronized (OVERDRAFT) {
                 if (budget.reservedBytes(HeapLimit.ELEMENT) == account.bytes()
@@ -53,6 +63,13 @@ public final class ElementHeap implements AutoCloseable {
                     return;
                 }
             }
+            long seen = releases;
+            releases = RELEASES.get();
+            idleWaits = releases == seen ? idleWaits + 1 : 0;
+            if (idleWaits == IDLE_WAITS_MAX) {
+                throw new StorageException("OOM another transfer holds the heap that an element of " + bytes
+                        + " bytes needs; try again, or increase memory-budget");
+            }
         }
     }
 
@@ -60,6 +77,9 @@ public final class ElementHeap implements AutoCloseable {
     public void release() {
         if (isReserved) {
             isReserved = false;
+            if (account.bytes() > 0) {
+                RELEASES.incrementAndGet();
+            }
             account.resize(0);
         }
     }

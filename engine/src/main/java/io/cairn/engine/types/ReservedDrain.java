@@ -11,7 +11,7 @@ import java.util.function.LongConsumer;
 
 /**
  * The sink of a value that is drained outside a command. While it is open, each large row that its thread reads has an
- * {@link ElementHeap}, until the next sink has taken the element.
+ * {@link ElementHeap}, until a small element follows.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -19,6 +19,7 @@ final class ReservedDrain extends FilteringSink implements AutoCloseable {
     private final EntrySink sink;
     private final ElementHeap heap = new ElementHeap();
     private final LongConsumer outer;
+    private boolean isLarge;
 
     ReservedDrain(EntrySink sink) {
         super(sink);
@@ -29,36 +30,45 @@ final class ReservedDrain extends FilteringSink implements AutoCloseable {
     private void reading(long bytes) {
         outer.accept(bytes);
         heap.cover(bytes);
+        isLarge = true;
+    }
+
+    /** The callers still refer to the element that has just been passed on, so only a small one ends the reservation. */
+    private void passed() {
+        if (!isLarge) {
+            heap.release();
+        }
+        isLarge = false;
     }
 
     @Override
     public void element(byte[] element) throws IOException {
         sink.element(element);
-        heap.release();
+        passed();
     }
 
     @Override
     public void pair(byte[] field, byte[] value) throws IOException {
         sink.pair(field, value);
-        heap.release();
+        passed();
     }
 
     @Override
     public void timedPair(byte[] field, byte[] value, long fieldExpireAtMillis) throws IOException {
         sink.timedPair(field, value, fieldExpireAtMillis);
-        heap.release();
+        passed();
     }
 
     @Override
     public void scored(byte[] member, double score) throws IOException {
         sink.scored(member, score);
-        heap.release();
+        passed();
     }
 
     @Override
     public void part(StreamPart part) throws IOException {
         sink.part(part);
-        heap.release();
+        passed();
     }
 
     @Override

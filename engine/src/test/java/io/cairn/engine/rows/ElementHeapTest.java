@@ -2,6 +2,7 @@ package io.cairn.engine.rows;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapBudget;
@@ -46,9 +47,9 @@ final class ElementHeapTest {
     }
 
     @Test
-    void waitsForAnotherElementBeyondItsPatience() throws Exception {
+    void waitsForAnotherElement() throws Exception {
         FutureTask<Long> second = new FutureTask<>(() -> {
-            try (ElementHeap heap = impatient()) {
+            try (ElementHeap heap = new ElementHeap(budget, 600_000)) {
                 heap.cover(ELEMENT_BYTES);
                 return budget.reservedBytes();
             }
@@ -56,11 +57,21 @@ final class ElementHeapTest {
         try (ElementHeap first = impatient()) {
             first.cover(ELEMENT_BYTES);
             new Thread(second).start();
-            for (int waits = 0; waits < 20 && !second.isDone(); waits += budget.hasWaiters() ? 1 : 0) {
+            while (!budget.hasWaiters() && !second.isDone()) {
                 Thread.sleep(2);
             }
             assertFalse(second.isDone());
         }
         assertEquals(2 * ELEMENT_BYTES, second.get());
+    }
+
+    @Test
+    void failsInsteadOfOverdrawingBesideAnElementThatIsNeverReleased() {
+        try (ElementHeap first = impatient();
+                ElementHeap second = impatient()) {
+            first.cover(ELEMENT_BYTES);
+            assertThrows(StorageException.class, () -> second.cover(ELEMENT_BYTES));
+            assertEquals(2 * ELEMENT_BYTES, budget.reservedBytes());
+        }
     }
 }

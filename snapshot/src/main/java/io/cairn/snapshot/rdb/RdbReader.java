@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
  *   <li>An array or a value of an unknown module type is refused with the name of its key, or skipped and logged if the options say so.
  *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
- *       bytes that have arrived.
+ *       bytes that have arrived or that have a reservation.
  *   <li>For a plain collection, the {@code count} passed to the sink's {@code begin} is the unverified count from the
  *       stream. Either exactly that many elements follow or an exception is thrown.
  *   <li>Duplicates are detected among the first 262,144 elements of a collection. Later duplicates, and duplicate keys,
@@ -92,18 +92,23 @@ public final class RdbReader {
      */
     public long read(EntrySink sink, RdbEvents events) throws IOException {
         try (ElementHeap heap = new ElementHeap()) {
-            source.reportHeapTo(bytes -> {
+            return read(sink, events, bytes -> {
                 if (bytes == 0) {
                     heap.release();
                 } else {
                     heap.cover(bytes);
                 }
             });
-            return readAll(sink, events);
         }
     }
 
-    private long readAll(EntrySink sink, RdbEvents events) throws IOException {
+    /**
+     * Like {@link #read(EntrySink, RdbEvents)}, for a command, which has a reservation of its own and must not wait for another.
+     *
+     * @param heap receives the length of each large element before that is read, and 0 after it
+     */
+    public long read(EntrySink sink, RdbEvents events, LongConsumer heap) throws IOException {
+        source.reportHeapTo(heap);
         version = readHeader();
         events.version(version);
         ValueReader values = new ValueReader(source, sink, version, templates);

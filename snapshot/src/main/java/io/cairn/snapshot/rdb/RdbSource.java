@@ -187,7 +187,10 @@ final class RdbSource {
         heap = receiver;
     }
 
-    /** Signals that the strings that have been read are no longer referenced. */
+    /**
+     * Signals that the strings that have been read are no longer referenced. The interpreter keeps the value of every local
+     * variable alive, so the method that has read them must have returned.
+     */
     void release() {
         if (heldBytes > 0) {
             heldBytes = 0;
@@ -206,16 +209,18 @@ final class RdbSource {
         }
     }
 
-    /** Reads a string into the heap. A length beyond the limit is verified first, because it may only be corrupt. */
+    /** Reads a string into the heap. A length beyond the limit is verified before it is refused, because it may only be corrupt. */
     private byte[] whole(boolean isCompressed, long bytes, long length) throws IOException {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
         long largest = Math.max(bytes, length);
-        if (largest > ElementHeap.MAX_BYTES - heldBytes) {
+        try {
+            reserve(largest);
+        } catch (ElementTooLargeException e) {
             stream(isCompressed, bytes, length).transferTo(OutputStream.nullOutputStream());
+            throw e;
         }
-        reserve(largest);
         try {
             return isCompressed ? Lzf.decompress(bytes(bytes), length) : bytes(bytes);
         } catch (BadEncodingException e) {
@@ -365,7 +370,8 @@ final class RdbSource {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
-        byte[] bytes = new byte[(int) Math.min(length, FIRST_STEP)];
+        // An array that grows is on the heap twice, so one that has a reservation is allocated at once.
+        byte[] bytes = new byte[(int) (length <= heldBytes ? length : Math.min(length, FIRST_STEP))];
         int filled = 0;
         while (true) {
             while (filled < bytes.length) {

@@ -267,6 +267,7 @@ final class StreamReader {
         if (!names.add(scoped)) {
             throw new BadEncodingException(what + " is a duplicate: " + KeyText.of(name));
         }
+        source.release(); // so that the names of one stream do not add up to one element
     }
 
     private static StreamId id(byte[] bytes) {

@@ -49,9 +49,8 @@ final class TimedHashReader {
         sink.beginTimedHash(db, key, expireAtMillis, count, 0);
         for (long i = 0; i < count; i++) {
             long expiry = source.length();
-            byte[] field = field(source.string());
             long expiryMillis = expiry == 0 ? NEVER : checked(relative ? first + (expiry - 1) : expiry);
-            sink.timedPair(field, source.string(), expiryMillis);
+            sink.timedPair(field(source.string()), source.string(), expiryMillis);
             source.release();
         }
         sink.end();
@@ -78,6 +77,11 @@ final class TimedHashReader {
         return true;
     }
 
+    private long valkeyExpiry() throws IOException, BadEncodingException {
+        long expiry = source.longLittleEndian();
+        return expiry == NEVER ? NEVER : checked(expiry);
+    }
+
     /** Reads a hash in Valkey's encoding; returns false if it is empty. */
     boolean readValkey(int db, byte[] key, long expireAtMillis) throws IOException, BadEncodingException {
         long count = source.length();
@@ -86,10 +90,7 @@ final class TimedHashReader {
         }
         sink.beginTimedHash(db, key, expireAtMillis, count, 0);
         for (long i = 0; i < count; i++) {
-            byte[] field = field(source.string());
-            byte[] value = source.string();
-            long expiry = source.longLittleEndian();
-            sink.timedPair(field, value, expiry == NEVER ? NEVER : checked(expiry));
+            sink.timedPair(field(source.string()), source.string(), valkeyExpiry());
             source.release();
         }
         sink.end();

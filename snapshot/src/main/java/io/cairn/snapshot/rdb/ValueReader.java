@@ -141,9 +141,7 @@ final class ValueReader {
         }
         sink.begin(db, key, expireAtMillis, ValueType.SET, count);
         for (long i = 0; i < count; i++) {
-            byte[] member = source.string();
-            checkNew(member);
-            sink.element(member);
+            sink.element(checkNew(source.string()));
             source.release();
         }
         sink.end();
@@ -157,9 +155,7 @@ final class ValueReader {
         }
         sink.begin(db, key, expireAtMillis, ValueType.HASH, count);
         for (long i = 0; i < count; i++) {
-            byte[] field = source.string();
-            checkNew(field);
-            sink.pair(field, source.string());
+            sink.pair(checkNew(source.string()), source.string());
             source.release();
         }
         sink.end();
@@ -179,7 +175,12 @@ final class ValueReader {
         for (int i = 0; i < names.count(); i++) {
             byte[] field = names.next();
             checkNew(field);
-            sink.pair(field, values == null ? source.string() : values.next());
+            if (values == null) {
+                sink.pair(field, source.string());
+                source.release();
+            } else {
+                sink.pair(field, values.next());
+            }
         }
         sink.end();
         return true;
@@ -193,10 +194,9 @@ final class ValueReader {
         }
         sink.begin(db, key, expireAtMillis, ValueType.ZSET, count);
         for (long i = 0; i < count; i++) {
-            byte[] member = source.string();
-            checkNew(member);
-            double score = binary ? Double.longBitsToDouble(source.longLittleEndian()) : textScore();
-            sink.scored(member, checkedScore(score));
+            sink.scored(
+                    checkNew(source.string()),
+                    checkedScore(binary ? Double.longBitsToDouble(source.longLittleEndian()) : textScore()));
             source.release();
         }
         sink.end();
@@ -223,20 +223,9 @@ final class ValueReader {
     private boolean quicklist(int type, int db, byte[] key, long expireAtMillis)
             throws IOException, BadEncodingException {
         long nodes = source.length();
-        long spareBytes = HeapLimit.LIST_NODES.bytes();
         Queue<Elements> kept = new ArrayDeque<>();
-        long count = 0;
-        long read = 0;
-        // The element count is not stored, so nodes are buffered, up to a limit, in order to count them first.
-        // A large node is the last, because the next one may be as large.
-        for (; read < nodes && spareBytes > 0; read++) {
-            Elements node = node(type);
-            if (node.count() > 0) {
-                kept.add(node);
-                spareBytes -= node.blobBytes() > LargeRows.THRESHOLD_BYTES ? spareBytes : NODE_BYTES + node.blobBytes();
-                count += node.count();
-            }
-        }
+        long read = buffer(type, nodes, kept);
+        long count = kept.stream().mapToLong(Elements::count).sum();
         if (count == 0) {
             return false;
         }
@@ -250,6 +239,22 @@ final class ValueReader {
         }
         sink.end();
         return true;
+    }
+
+    /**
+     * Buffers the first nodes of a list in order to count its elements, and returns how many it has read. A large node is the
+     * last, because the next one may be as large.
+     */
+    private long buffer(int type, long nodes, Queue<Elements> kept) throws IOException, BadEncodingException {
+        long read = 0;
+        for (long spareBytes = HeapLimit.LIST_NODES.bytes(); read < nodes && spareBytes > 0; read++) {
+            Elements node = node(type);
+            if (node.count() > 0) {
+                kept.add(node);
+                spareBytes -= node.blobBytes() > LargeRows.THRESHOLD_BYTES ? spareBytes : NODE_BYTES + node.blobBytes();
+            }
+        }
+        return read;
     }
 
     private Elements node(int type) throws IOException, BadEncodingException {
@@ -330,10 +335,11 @@ final class ValueReader {
         return blob.count() / 2;
     }
 
-    private void checkNew(byte[] element) throws BadEncodingException {
+    private byte[] checkNew(byte[] element) throws BadEncodingException {
         if (!duplicates.add(element)) {
             throw new BadEncodingException("duplicate element: " + KeyText.of(element));
         }
+        return element;
     }
 
     /** A plain quicklist node, which holds one large element. */

@@ -54,6 +54,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RocksDatabase {
     private static final Logger LOG = LoggerFactory.getLogger(RocksDatabase.class);
+    private static final byte[] TOO_LONG = new byte[0];
     private static final int KEY_BUFFER_BYTES = 1 << 10;
     static final int VALUE_BUFFER_BYTES = 16 << 10;
     private static final int BATCH_VALUE_BYTES = 1 << 20;
@@ -70,6 +71,7 @@ public final class RocksDatabase {
     /** Per-thread buffers for passing data to and from native code. */
     static final class Buffers {
         final byte[] value = new byte[VALUE_BUFFER_BYTES];
+        int length;
 
         final ByteBuffer directKey = ByteBuffer.allocateDirect(KEY_BUFFER_BYTES);
         final ByteBuffer directValue = ByteBuffer.allocateDirect(VALUE_BUFFER_BYTES);
@@ -438,11 +440,21 @@ public final class RocksDatabase {
         if (lacks(family)) {
             return null;
         }
+        byte[] row = get(family, key, mode, LargeRows.THRESHOLD_BYTES);
+        if (row != TOO_LONG) {
+            return row;
+        }
+        LargeRows.reading(
+                BUFFERS.get().length); // It may wait, which must neither hold the gate nor count as a hung read.
+        return get(family, key, mode, Integer.MAX_VALUE);
+    }
+
+    private byte @Nullable [] get(Family family, byte[] key, ReadMode mode, int maxBytes) {
         int stripe = gate.enter();
         try {
             long begunNanos = reads.begin(mode);
             try {
-                return mode.mayWait() ? read(family, key, diskReads()) : readIfCached(family, key);
+                return mode.mayWait() ? read(family, key, diskReads(), maxBytes) : readIfCached(family, key);
             } finally {
                 reads.end(mode, begunNanos);
             }
@@ -476,7 +488,7 @@ public final class RocksDatabase {
     public byte @Nullable [] persisted(Family family, byte[] key) {
         int stripe = gate.enter();
         try {
-            return read(family, key, persistedReads);
+            return read(family, key, persistedReads, Integer.MAX_VALUE);
         } catch (RocksDBException e) {
             throw readFailure(e);
         } finally {
@@ -484,18 +496,22 @@ public final class RocksDatabase {
         }
     }
 
-    private byte @Nullable [] read(Family family, byte[] key, ReadOptions how) throws RocksDBException {
-        byte[] buffer = BUFFERS.get().value;
+    /** Returns {@link #TOO_LONG} for a row above {@code maxBytes}, and leaves its length in the thread's buffers. */
+    private byte @Nullable [] read(Family family, byte[] key, ReadOptions how, int maxBytes) throws RocksDBException {
         ColumnFamilyHandle handle = handles[family.ordinal()];
-        int length = db.get(handle, how, key, buffer);
+        if (maxBytes == Integer.MAX_VALUE) {
+            return db.get(handle, how, key);
+        }
+        Buffers buffers = BUFFERS.get();
+        int length = db.get(handle, how, key, buffers.value);
         if (length == RocksDB.NOT_FOUND) {
             return null;
         }
-        if (length <= buffer.length) {
-            return Arrays.copyOf(buffer, length);
+        if (length <= buffers.value.length) {
+            return Arrays.copyOf(buffers.value, length);
         }
-        LargeRows.reading(length);
-        return db.get(handle, how, key);
+        buffers.length = length;
+        return length > maxBytes ? TOO_LONG : db.get(handle, how, key);
     }
 
     /**

@@ -28,12 +28,26 @@ final class LoadedLabels {
         final TreeMap<byte[], Long> labels = new TreeMap<>(Arrays::compareUnsigned);
         boolean trimmed;
 
-        /** Drops all members but the first and last, and returns their size in bytes. */
-        long trim() {
+        // An end whose member has been dropped as well.
+        boolean isClosedBelow;
+        boolean isClosedAbove;
+
+        /** Drops all members but the first and last, or but the latest if two are too large. Returns the remaining bytes. */
+        long trim(byte[] latest, long maxBytes) {
             if (labels.size() > 2) {
                 trimmed = true;
                 labels.subMap(labels.firstKey(), false, labels.lastKey(), false).clear();
             }
+            if (labels.size() == 2 && bytes() > maxBytes && labels.containsKey(latest)) {
+                boolean isAscending = Arrays.equals(latest, labels.lastKey());
+                labels.remove(isAscending ? labels.firstKey() : labels.lastKey());
+                isClosedBelow |= isAscending;
+                isClosedAbove |= !isAscending;
+            }
+            return bytes();
+        }
+
+        private long bytes() {
             return labels.keySet().stream().mapToLong(member -> member.length).sum();
         }
     }
@@ -68,7 +82,7 @@ final class LoadedLabels {
         Long known = group.labels.get(member);
         long label = known == null ? place(group, member) : known;
         if (rememberedBytes > rememberedBytesMax) {
-            forgetAllBut(head, group);
+            forgetAllBut(head, group, member);
         }
         return ScoreRows.key(version, score, member, label);
     }
@@ -76,7 +90,9 @@ final class LoadedLabels {
     private long place(Group group, byte[] member) {
         Map.Entry<byte[], Long> below = group.labels.lowerEntry(member);
         Map.Entry<byte[], Long> above = group.labels.higherEntry(member);
-        long label = below != null && above != null && group.trimmed
+        boolean lacksNeighbour =
+                below == null ? group.isClosedBelow : above == null ? group.isClosedAbove : group.trimmed;
+        long label = lacksNeighbour
                 ? ScoreLabels.BELOW_ALL
                 : ScoreLabels.between(
                         below == null ? ScoreLabels.BELOW_ALL : below.getValue(),
@@ -89,12 +105,12 @@ final class LoadedLabels {
         return label;
     }
 
-    private void forgetAllBut(ByteBuffer head, Group group) {
+    private void forgetAllBut(ByteBuffer head, Group group, byte[] latest) {
         groups.remove(head);
         groups.keySet().forEach(other -> forgotten.add(digest(other)));
         groups.clear();
         groups.put(head, group);
-        rememberedBytes = group.trim();
+        rememberedBytes = group.trim(latest, rememberedBytesMax);
     }
 
     private static long digest(ByteBuffer head) {

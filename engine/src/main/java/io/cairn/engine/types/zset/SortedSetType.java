@@ -51,8 +51,7 @@ public enum SortedSetType implements MemberType {
         if (!MetaRow.inRows(row)) {
             PackedScores packed = new PackedScores(row);
             for (int i = 0; i < size; i++) {
-                Scored scored = packed.at(i);
-                sink.scored(scored.member(), scored.score());
+                send(packed.at(i), sink);
             }
             sink.end();
             return;
@@ -62,8 +61,7 @@ public enum SortedSetType implements MemberType {
         long sent = 0;
         try (RowCursor rows = view.cursor(Family.SCORES, ends.from(), ends.to(), ReadMode.DISK)) {
             for (rows.seekToFirst(); rows.valid(); rows.next()) {
-                Scored scored = ScoreRows.scored(rows, rowKey -> view.get(Family.ROWS, rowKey, ReadMode.DISK));
-                sink.scored(scored.member(), scored.score());
+                send(ScoreRows.scored(rows, rowKey -> view.get(Family.ROWS, rowKey, ReadMode.DISK)), sink);
                 sent++;
             }
         }
@@ -72,6 +70,11 @@ public enum SortedSetType implements MemberType {
                     "sorted set of version " + version + " has " + sent + " members by score, not " + size);
         }
         sink.end();
+    }
+
+    /** A local variable of the loop would keep a large member on the heap while the next one is read. */
+    private static void send(Scored scored, EntrySink sink) throws IOException {
+        sink.scored(scored.member(), scored.score());
     }
 
     /** Either ROWS or SCORES has all members with their scores, and {@link #drain} has failed in SCORES. */

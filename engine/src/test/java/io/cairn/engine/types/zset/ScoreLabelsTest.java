@@ -22,6 +22,7 @@ import io.cairn.engine.types.element.LongMemberKey;
 import io.cairn.testing.Seeded;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.NavigableSet;
@@ -230,6 +231,20 @@ class ScoreLabelsTest {
         labels.key(2, bytes(member(2)));
         labels.key(2, bytes(member(3)));
         assertThrows(StorageException.class, () -> labels.key(0, bytes(member(700))));
+    }
+
+    @Test
+    void keepsOnlyTheLatestOfMembersThatExceedItsMemoryLimit() {
+        for (int step : new int[] {1, -1}) {
+            LoadedLabels labels = new LoadedLabels(1, HEAD.length());
+            byte[] before = labels.key(0, bytes(member(500)));
+            for (int i = 1; i < 5; i++) {
+                byte[] key = labels.key(0, bytes(member(500 + step * i)));
+                assertEquals(step, Integer.signum(Arrays.compareUnsigned(key, before)));
+                before = key;
+            }
+            assertThrows(StorageException.class, () -> labels.key(0, bytes(member(500 - step))));
+        }
     }
 
     @Test

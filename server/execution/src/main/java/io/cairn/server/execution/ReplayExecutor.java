@@ -211,6 +211,7 @@ public final class ReplayExecutor implements CommandExecutor {
     public boolean copiesArguments(byte[][] args) {
         CommandTable.Entry entry = find(args);
         return entry != null
+                && entry.is(Flag.DENYOOM) // the others store no argument
                 && !entry.command().group().equals("string")
                 && !entry.command().name().startsWith("restore"); // it reserves the heap for each element
     }

@@ -132,7 +132,7 @@ final class KeyMigration {
         long heldBytes = batch.needs().heldBytes();
         batch.needs().grantHeap(Long.MAX_VALUE); // The command cannot be retried once keys have been sent.
         batch.mode().quiet(true); // Migrated keys are unlikely to be read again.
-        LongConsumer outer = LargeRows.ask(elementHeap::cover);
+        LongConsumer outer = LargeRows.ask(within ? bytes -> {} : elementHeap::cover); // A transaction must not wait.
         try (elementHeap) {
             return moveAll();
         } finally {

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
  *   <li>A running script is rolled back, and runs again once it has the entire budget of clients.
  *   <li>The applier, recovery and a repair are served first, and overdraw the budget after a bounded wait.
  *   <li>So does a large element of a save, an export, a full resync or a load, but not while another such element is held.
+ *       It then waits, and fails after a minute without progress.
  *   <li>The chunks of a full resync, the write buffer and SPACESAMPLE do not wait, and leave less for the others.
  *   <li>A search index flushes its buffers or waits.
  * </ul>
@@ -196,9 +197,10 @@ public final class HeapBudget {
                 }
             }
         }
-        return next == account
-                && (reservedBytes + account.wantedBytes - account.bytes <= ceilingBytes
-                        || releasableBytes <= littleBytes);
+        // An element is a few very large arrays. They fit only into the old generation, which can be below the ceiling.
+        boolean isBelowCeiling = account.consumer != HeapLimit.ELEMENT
+                && reservedBytes + account.wantedBytes - account.bytes <= ceilingBytes;
+        return next == account && (isBelowCeiling || releasableBytes <= littleBytes);
     }
 
     synchronized boolean await(HeapAccount account, long bytes, long timeoutMillis) {

@@ -52,7 +52,7 @@ public enum HeapLimit {
     /** The commands that a replay reads ahead, and their keys. */
     REPLAY_WINDOW(Kind.TEMPORARY, ofSpare(1, 12).atMostMib(16)),
     /** The copies of one element that is read from a checkpoint or from RDB data. */
-    ELEMENT(Kind.TEMPORARY, ofSpare(5, 8)),
+    ELEMENT(Kind.TEMPORARY, ofHeap(1, 2)),
     /** The large rows of the write buffer. The limit triggers a flush, and only the excess is reserved. */
     UNFLUSHED_ROWS(Kind.TEMPORARY, ofHeap(1, 64).atMostMib(16)),
     /** The encoded chunks that wait to be sent in one full resync. It can take hours, so others cannot wait for it. */

@@ -9,6 +9,7 @@ import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.replay.CommandPrefetcher;
 import io.cairn.engine.replay.UnitHeap;
+import io.cairn.engine.rows.ElementHeap;
 import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.platform.heap.HeapAccount;
 import io.cairn.platform.heap.HeapLimit;
@@ -24,6 +25,7 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -84,6 +86,12 @@ final class ImportedWrites {
         if (denial != null) {
             throw new CommandException(
                     "NOPERM " + denial.message(session.account().name()));
+        }
+        if (argumentBytes > ElementHeap.MAX_BYTES
+                && executor.copiesArguments(args)
+                && Stream.of(args).mapToLong(arg -> arg.length).sum() > ElementHeap.MAX_BYTES) {
+            throw new CommandException(
+                    "ERR '" + name(args) + "' is too large for this node's heap; increase memory-budget");
         }
         if (!batch.isOpen()) {
             begin(move);

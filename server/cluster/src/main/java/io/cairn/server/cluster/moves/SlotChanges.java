@@ -75,8 +75,9 @@ final class SlotChanges implements Closeable {
         return args == null || args.length == 0 ? NONE : ofSlots(args);
     }
 
-    /** Releases the WAL that has been read. */
+    /** Releases the WAL that has been read, and the heap of the last command. */
     void releaseWal() {
+        heap.release();
         pin.advance(commands.position());
     }
 

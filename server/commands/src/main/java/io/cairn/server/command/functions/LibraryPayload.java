@@ -2,6 +2,7 @@ package io.cairn.server.command.functions;
 
 import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.FunctionLibrary;
+import io.cairn.engine.rows.LargeRows;
 import io.cairn.server.command.CommandException;
 import io.cairn.snapshot.rdb.Crc64;
 import io.cairn.snapshot.rdb.RdbEvents;
@@ -77,7 +78,8 @@ final class LibraryPayload {
             if (bytes > 0 && (payload[0] & 0xFF) != LIBRARY) {
                 throw new CommandException("ERR given type is not a function");
             }
-            if (reader.read(libraries, RdbEvents.NONE) != length || reader.keys() > 0) {
+            long readBytes = reader.read(libraries, RdbEvents.NONE, each -> LargeRows.reading((int) each));
+            if (readBytes != length || reader.keys() > 0) {
                 throw new CommandException("ERR given type is not a function");
             }
             return libraries.found;

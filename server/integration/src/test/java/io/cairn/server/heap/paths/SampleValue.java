@@ -8,7 +8,7 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** What one command can write: for each type, one large element, or many small ones. A new type needs both. */
+/** What one command can write: for each type, one or two large elements, or many small ones. A new type needs each. */
 enum SampleValue {
     STRING("SET $ <large>", "GET $"),
     LIST_ITEM("RPUSH $ <large>", "LRANGE $ 0 -1"),
@@ -19,6 +19,10 @@ enum SampleValue {
     STREAM_ENTRY("XADD $ 1-1 f <large>", "XRANGE $ - +"),
     JSON_STRING("JSON.SET $ . <text>", "JSON.GET $"),
     BLOOM_FILTER("BF.RESERVE $ 0.02 <size>", "BF.SCANDUMP $ 1"),
+    TWO_LIST_ITEMS("RPUSH $ <half> <other>", "LRANGE $ 0 -1"),
+    TWO_SET_MEMBERS("SADD $ <half> <other>", "SMEMBERS $"),
+    TWO_HASH_FIELDS("HSET $ <half> v <other> v", "HGETALL $"),
+    TWO_SORTED_SET_MEMBERS("ZADD $ 1 <half> 2 <other>", "ZRANGE $ 0 -1"),
     LIST_ITEMS("RPUSH $ <each>", "LRANGE $ 0 -1"),
     SET_MEMBERS("SADD $ <each>", "SMEMBERS $"),
     HASH_FIELDS("HSET $ <pairs>", "HGETALL $"),
@@ -56,6 +60,8 @@ enum SampleValue {
                         case "$" -> List.of(key);
                         case "<size>" -> List.of(size);
                         case "<large>" -> List.of(partlyCompressible(size));
+                        case "<half>" -> List.of(partlyCompressible(size / 2));
+                        case "<other>" -> List.of(partlyCompressible(size / 2 - 1));
                         case "<text>" ->
                             List.of('"' + Base64.getEncoder().encodeToString(partlyCompressible(size / 4 * 3)) + '"');
                         case "<each>" -> numbers(count, i -> "e" + i);
