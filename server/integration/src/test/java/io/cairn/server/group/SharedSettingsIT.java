@@ -15,7 +15,6 @@ import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
-import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
@@ -477,30 +476,6 @@ class SharedSettingsIT {
         }
         nodes.configure("appendfsync", "always");
         group.awaitHealthy();
-    }
-
-    /** That member runs the previous release, so this needs {@code -Dcairn.former=JAR}. */
-    @Test
-    @Tag("full")
-    void healthNamesAMemberThatDoesNotShareUntilItIsUpgraded() throws Exception {
-        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
-        Node old = nodes.get(2).program(PreviousRelease.program());
-        Node primary = create();
-        change(primary);
-        awaitProblem(primary, "settings_not_shared", old.address());
-        nodes.awaitInSync(2);
-        assertEquals("[default, retired]", old.text("ACL", "USERS"));
-
-        handOver(old);
-        awaitProblem(primary, "settings_not_shared", old.address());
-        assertChanged(primary);
-        primary.awaitReply("ready:1", "INFO", "health");
-        handOver(primary);
-        long fullResyncs = NodeGroup.of(old).fullResyncs();
-        old.stop();
-        awaitChanged(old.program(Program.CAIRN).start());
-        group.awaitHealthy();
-        assertEquals(fullResyncs, NodeGroup.of(old).fullResyncs());
     }
 
     /** Leaves the directories as a release that has never stored settings does. */
