@@ -230,7 +230,13 @@ public final class ConfigFile {
         }
         try {
             List<String> old = Files.exists(path) ? ConfigText.texts(Files.readAllBytes(path)) : List.of();
-            PrivateFile.replace(path, bytes(rewritten(configuration, old)));
+            ConfigRewrite rewrite = rewriteOf(configuration, old);
+            List<String> lines = rewrite.lines();
+            if (!rewrite.needsPrivateFile(lines, PrivateFile.isPublic(path))) {
+                PrivateFile.replace(path, bytes(lines));
+            } else if (PrivateFile.replaceForOwner(path, bytes(lines))) {
+                LOG.warn("only its owner can read the configuration now, because it has a new secret file={}", path);
+            }
         } catch (IOException e) {
             LOG.warn(
                     "could not rewrite the configuration; the file and its directory must be writable file={} reason={}",
@@ -241,7 +247,11 @@ public final class ConfigFile {
     }
 
     static List<String> rewritten(Configuration configuration, List<String> old) {
-        return new ConfigRewrite(configuration, old, lines -> readBack(configuration, lines)).lines();
+        return rewriteOf(configuration, old).lines();
+    }
+
+    private static ConfigRewrite rewriteOf(Configuration configuration, List<String> old) {
+        return new ConfigRewrite(configuration, old, lines -> readBack(configuration, lines));
     }
 
     private static byte[] bytes(List<String> lines) {

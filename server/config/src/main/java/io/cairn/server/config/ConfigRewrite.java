@@ -17,7 +17,8 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>Comments, order and unknown lines are kept. The last line of a directive is updated, and the others are dropped.
- *       Directives that the file lacks are appended unless they have their default, and then the users.
+ *       Directives that the file lacks are appended unless they have their default, and then the users. A
+ *       secret is not appended if an included file already has it.
  *   <li>The result is read back. A directive that differs, because an included file sets it, is moved to the end and
  *       written even if it has its default.
  *   <li>That result is read back too, and refused if a directive still differs.
@@ -33,12 +34,13 @@ final class ConfigRewrite {
     private final Function<List<String>, Configuration> readBack;
     private final Map<Directive, String> values = new LinkedHashMap<>();
     private final List<String> users;
+    private final Configuration before;
 
     ConfigRewrite(Configuration running, List<String> old, Function<List<String>, Configuration> readBack) {
         this.running = running;
         this.old = old;
         this.readBack = readBack;
-        Configuration before = readBack.apply(old); // reads files, so it must not block CONFIG SET
+        before = readBack.apply(old); // reads files, so it must not block CONFIG SET
         Set<String> included = before.userLines().stream()
                 .filter(line -> !before.isMainFile(line.source()))
                 .map(UserLine::name)
@@ -144,7 +146,36 @@ final class ConfigRewrite {
         if (directive.equals(Directives.SAVE)) {
             return !value.isEmpty() || running.text(directive).isEmpty();
         }
-        return !value.equals(directive.defaultValue()) || isReplacedByHashes(directive);
+        boolean isIncluded = directive.secret() && !value.isEmpty() && value.equals(before.text(directive));
+        return !isIncluded && (!value.equals(directive.defaultValue()) || isReplacedByHashes(directive));
+    }
+
+    /**
+     * Whether only the owner may read the file once it has these lines, because they add a secret. Its group keeps its access
+     * if the operator keeps secrets in this file and in no included one.
+     */
+    boolean needsPrivateFile(List<String> lines, boolean isPublic) {
+        Set<String> own = secrets(before, true);
+        return !own.containsAll(secrets(readBack.apply(lines), true))
+                && (isPublic || own.isEmpty() || !secrets(before, false).isEmpty());
+    }
+
+    /** The passwords and their hashes in the main file, or in the included ones. */
+    private static Set<String> secrets(Configuration read, boolean ofMainFile) {
+        Set<String> secrets = new HashSet<>();
+        for (Directive directive : Configuration.directives()) {
+            ConfigLine origin = read.origin(directive);
+            if (directive.secret() && origin != null && read.isMainFile(origin.source()) == ofMainFile) {
+                secrets.add(read.text(directive));
+            }
+        }
+        read.userLines().stream()
+                .filter(line -> read.isMainFile(line.source()) == ofMainFile)
+                .flatMap(line -> line.rules().stream())
+                .filter(rule -> rule.startsWith(">") || rule.startsWith("#"))
+                .forEach(secrets::add);
+        secrets.remove("");
+        return secrets;
     }
 
     /** The lines that give a directive its value whatever the earlier lines have set. */

@@ -22,7 +22,8 @@ import java.util.Set;
  * Replaces files that may contain secrets, without ever widening their permissions. A new file is accessible only to
  * its owner.
  *
- * <p>CONFIG REWRITE and ACL SAVE therefore preserve the group and the mode of an existing file.
+ * <p>CONFIG REWRITE and ACL SAVE therefore preserve the group and the mode of an existing file, unless a rewrite
+ * narrows them for a new secret.
  *
  * <p><i>Confined to the calling thread.</i>
  */
@@ -32,8 +33,32 @@ public final class PrivateFile {
 
     private PrivateFile() {}
 
-    /** Replaces a file atomically and durably. Calls are serialized because they use the same temporary file name. */
-    public static synchronized void replace(Path path, byte[] text) throws IOException {
+    /** Replaces a file atomically and durably. */
+    public static void replace(Path path, byte[] text) throws IOException {
+        replace(path, text, true);
+    }
+
+    /** Like {@link #replace}, but leaves a file that only its owner can access. Returns whether others could before. */
+    static boolean replaceForOwner(Path path, byte[] text) throws IOException {
+        boolean wasShared = isPublic(path) || permissions(path).contains(PosixFilePermission.GROUP_READ);
+        replace(path, text, !wasShared);
+        return wasShared;
+    }
+
+    /** Whether every user may read a file. */
+    static boolean isPublic(Path path) throws IOException {
+        return permissions(path).contains(PosixFilePermission.OTHERS_READ);
+    }
+
+    private static Set<PosixFilePermission> permissions(Path path) throws IOException {
+        PosixFileAttributeView view = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+        return view == null || !Files.exists(path)
+                ? OWNER
+                : view.readAttributes().permissions();
+    }
+
+    /** Calls are serialized because they use the same temporary file name. */
+    private static synchronized void replace(Path path, byte[] text, boolean keepsPermissions) throws IOException {
         StateFile target = new StateFile(path, ".tmp");
         Path temporary = target.temporary();
         if (Files.isDirectory(temporary, LinkOption.NOFOLLOW_LINKS)) {
@@ -41,15 +66,15 @@ public final class PrivateFile {
         }
         Files.deleteIfExists(temporary);
         try {
-            target.write(file -> create(file, text, path), () -> {});
+            target.write(file -> create(file, text, path, keepsPermissions), () -> {});
         } catch (IOException e) {
             Files.deleteIfExists(temporary);
             throw e;
         }
     }
 
-    /** Creates a file that only its owner can access until it is complete, and then has the old one's permissions. */
-    private static void create(Path file, byte[] text, Path oldFile) throws IOException {
+    /** Creates a file that only its owner can access until it is complete, and then may get the old one's permissions. */
+    private static void create(Path file, byte[] text, Path oldFile, boolean keepsPermissions) throws IOException {
         PosixFileAttributeView old = Files.getFileAttributeView(oldFile, PosixFileAttributeView.class);
         FileAttribute<?>[] attributes = old == null
                 ? new FileAttribute<?>[0]
@@ -61,7 +86,7 @@ public final class PrivateFile {
                 channel.write(rest);
             }
         }
-        if (old != null && Files.exists(oldFile)) {
+        if (keepsPermissions && old != null && Files.exists(oldFile)) {
             copyPermissions(old.readAttributes(), file);
         }
     }

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ConfigurationTest {
     private final Configuration configuration = new Configuration();
@@ -232,6 +234,50 @@ class ConfigurationTest {
             ConfigFile.load(read, file.toString());
             ConfigFile.rewrite(read);
             assertEquals(mode, PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
+        }
+    }
+
+    private static String mode(Path file) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(file));
+    }
+
+    @Test
+    void rewriteLeavesASecretInItsIncludedFile(@TempDir Path directory) throws IOException {
+        Path secrets =
+                Files.writeString(directory.resolve("secrets.conf"), "requirepass hunter2\nmasterauth hunter2\n");
+        Path file = Files.writeString(directory.resolve("cairn.conf"), "include " + secrets + "\n");
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        Configuration read = new Configuration();
+        ConfigFile.load(read, file.toString());
+        ConfigFile.rewrite(read);
+        assertEquals(List.of("include " + secrets), Files.readAllLines(file));
+        assertEquals("rw-r--r--", mode(file));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', '', rw-r--r--, rw-------",
+        "'', '', rw-r-----, rw-------",
+        "masterauth old, '', rw-r--r--, rw-------",
+        "masterauth old, '', rw-r-----, rw-r-----",
+        "masterauth old, requirepass private, rw-r-----, rw-------"
+    })
+    void rewriteNarrowsAccessForANewSecret(
+            String own, String included, String before, String after, @TempDir Path directory) throws IOException {
+        Path secrets = Files.writeString(directory.resolve("secrets.conf"), included);
+        Path file = directory.resolve("cairn.conf");
+        for (boolean isUser : List.of(false, true)) {
+            Files.writeString(file, own + "\ninclude " + secrets + "\n");
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString(before));
+            Configuration read = new Configuration();
+            ConfigFile.load(read, file.toString());
+            if (isUser) {
+                read.users(names -> List.of("app on #" + "0".repeat(64)), password -> {});
+            } else {
+                read.set(List.of(new Configuration.Change("masterauth", "new")));
+            }
+            ConfigFile.rewrite(read);
+            assertEquals(after, mode(file));
         }
     }
 
