@@ -104,14 +104,16 @@ final class CommandRules {
     }
 
     private void changeCategory(String category, boolean adds) {
-        if (!known.isCategory(category)) {
+        BitSet members = known.category(category);
+        if (members == null) {
             throw AclException.unknownCommand();
         }
-        for (CommandTable.Entry entry : known.all()) {
-            if (entry.command().categories().contains(category)) {
-                change(entry, adds);
-            }
+        if (adds) {
+            allowed.or(members);
+        } else {
+            allowed.andNot(members);
         }
+        firstArguments.keySet().removeIf(members::get);
     }
 
     private void addFirstArgument(String name, boolean adds) {

@@ -6,11 +6,11 @@ import io.cairn.server.command.Flag;
 import io.cairn.server.command.KeySpec;
 import io.cairn.server.command.KeyUse;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,7 +29,7 @@ final class KnownCommands {
 
     private final Map<String, CommandTable.Entry> byName = new HashMap<>();
     private final Map<String, List<CommandTable.Entry>> subcommands = new HashMap<>();
-    private final Set<String> categories = new TreeSet<>();
+    private final Map<String, BitSet> categories = new HashMap<>(); // by command index, with all subcommands
     private final int[] uses; // access to the only key, by command index
 
     KnownCommands(CommandTable table) {
@@ -37,7 +37,6 @@ final class KnownCommands {
         for (CommandTable.Entry entry : table.all()) {
             String name = entry.command().name();
             byName.put(name, entry);
-            categories.addAll(entry.command().categories());
             int bar = name.indexOf('|');
             if (bar > 0) {
                 subcommands
@@ -45,6 +44,13 @@ final class KnownCommands {
                         .add(entry);
             }
             uses[entry.index()] = useOfOnlyKey(entry);
+        }
+        for (CommandTable.Entry entry : table.all()) {
+            for (String category : entry.command().categories()) {
+                BitSet members = categories.computeIfAbsent(category, name -> new BitSet());
+                members.set(entry.index());
+                subcommands(entry).forEach(sub -> members.set(sub.index()));
+            }
         }
     }
 
@@ -68,10 +74,6 @@ final class KnownCommands {
         return uses.length;
     }
 
-    Iterable<CommandTable.Entry> all() {
-        return byName.values();
-    }
-
     /** Returns the command or subcommand ({@code config|get}) with the given lowercase name, or null. */
     CommandTable.@Nullable Entry find(String name) {
         return byName.get(name);
@@ -81,8 +83,10 @@ final class KnownCommands {
         return subcommands.getOrDefault(container.command().name(), List.of());
     }
 
-    boolean isCategory(String name) {
-        return categories.contains(name);
+    /** The indexes of the commands in a category, which the caller must not change, or null if there is no such category. */
+    @Nullable
+    BitSet category(String name) {
+        return categories.get(name);
     }
 
     /** Checks one key of a call. */
