@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  *   0  releases up to 1.3
  *   1  releases 1.4 and 1.5, see {@link UnnumberedProtocol}
  *   2  release 2.0: the number itself, the IDs of data sets, the login on the bus, and {@link SideMessage#COMMITTED}
+ *   3  release 3.0: a larger {@link SharedDocument}, of which a replica receives only the changes
  * </pre>
  *
  * <p>A release works with the previous one. Of two nodes, the newer one therefore uses only what the other's number includes,
@@ -27,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Protocol {
     /** The number of this release. */
-    public static final int CURRENT = 2;
+    public static final int CURRENT = 3;
 
-    /** The number of the previous release. */
+    /** The oldest number with which this release works. */
     public static final int OLDEST = 1;
 
     /** The first number that includes {@link SideMessage#COMMITTED}. */
@@ -40,6 +41,9 @@ public final class Protocol {
      * refuses that, and needs XADD with IDMP.
      */
     public static final int REPLACES_MESSAGES = 2;
+
+    /** The first number that accepts the changes of a {@link SharedDocument}, and one of its maximum length. */
+    public static final int LARGE_DOCUMENTS = 3;
 
     private static final String PREVIOUS_RELEASE = "1.5";
 

@@ -1,6 +1,7 @@
 package io.cairn.replication.primary;
 
 import io.cairn.replication.peer.PeerChannel;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.SideMessage;
 import java.nio.charset.StandardCharsets;
@@ -21,10 +22,12 @@ final class FeedDocument implements MessageSource {
     private final String node;
     private final PeerChannel peer;
     private final LongSupplier walEnd;
-    private @Nullable String sent;
+    private final boolean acceptsChanges;
+    private SharedDocument.@Nullable Version sent;
     private long coveredTo; // a record boundary; the replica has been sent every change that precedes it
 
-    FeedDocument(SharedDocument document, String node, PeerChannel peer, LongSupplier walEnd) {
+    FeedDocument(SharedDocument document, String node, int protocol, PeerChannel peer, LongSupplier walEnd) {
+        this.acceptsChanges = protocol >= Protocol.LARGE_DOCUMENTS;
         this.document = document;
         this.node = node;
         this.peer = peer;
@@ -42,11 +45,12 @@ final class FeedDocument implements MessageSource {
 
     /** Must also be called before the reply to PSYNC, and after the checkpoint of a full resync has been taken. */
     void sendIfChanged() {
-        String text = document.text();
-        if (text != null && !text.equals(sent)) {
+        SharedDocument.Version version = document.current();
+        if (version != null && !version.equals(sent)) {
             if (!document.isReadableBy(node)) {
                 return;
             }
+            String text = sent != null && acceptsChanges ? version.changesSince(sent) : version.text();
             for (int from = 0; from < text.length(); from += PART_LENGTH) {
                 byte[] part = text.substring(from, Math.min(text.length(), from + PART_LENGTH))
                         .getBytes(StandardCharsets.US_ASCII);
@@ -54,6 +58,6 @@ final class FeedDocument implements MessageSource {
             }
             peer.send(SideMessage.DOCUMENT.line(SideMessage.DOCUMENT_END));
         }
-        sent = text; // also if it is equal, so that the next comparison finds the same object
+        sent = version; // also if it is equal, so that the next comparison finds the same object
     }
 }

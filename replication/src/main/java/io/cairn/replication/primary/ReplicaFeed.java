@@ -137,7 +137,7 @@ public final class ReplicaFeed {
         SharedDocument shared = feeds.messages().document();
         QuorumHello member = hello.quorumHello();
         this.document = shared != null && member != null && hello.accepts(Capabilities.SHARED_DOCUMENT)
-                ? new FeedDocument(shared, member.report().node(), peer, this::limit)
+                ? new FeedDocument(shared, member.report().node(), hello.protocol(), peer, this::limit)
                 : null;
         this.scan = hello.isCairn() || hello.listeningPort() == 0
                 ? null

@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles the parts of a {@link SharedDocument} that arrive on a link, and stores it.
@@ -19,6 +20,7 @@ final class DocumentReception {
     private final StreamMessages messages;
     private final BooleanSupplier isFollowed;
     private StringBuilder received = new StringBuilder();
+    private SharedDocument.@Nullable Version previous;
 
     DocumentReception(StreamMessages messages, BooleanSupplier isFollowed) {
         this.messages = messages;
@@ -46,7 +48,7 @@ final class DocumentReception {
         }
         try {
             if (text.equals(SideMessage.DOCUMENT_END)) {
-                document.replace(received.toString(), isFollowed);
+                previous = document.replace(received.toString(), previous, isFollowed);
                 clear();
             } else {
                 append(text);

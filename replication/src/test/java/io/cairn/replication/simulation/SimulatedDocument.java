@@ -18,9 +18,23 @@ final class SimulatedDocument implements SharedDocument {
         return text != null && text.contains("\n" + change + "\n");
     }
 
-    @Override
-    public String text() {
+    String text() {
         return text;
+    }
+
+    /** Its changes are the lines that it adds to an earlier version, after a plus sign. */
+    private record Lines(String text) implements Version {
+        @Override
+        public String changesSince(Version earlier) {
+            return text.startsWith(earlier.text())
+                    ? "+" + text.substring(earlier.text().length())
+                    : text;
+        }
+    }
+
+    @Override
+    public Version current() {
+        return text == null ? null : new Lines(text);
     }
 
     @Override
@@ -29,10 +43,12 @@ final class SimulatedDocument implements SharedDocument {
     }
 
     @Override
-    public void replace(String next, BooleanSupplier isFollowed) throws IOException {
+    public Version replace(String received, Version previous, BooleanSupplier isFollowed) throws IOException {
+        String next = received.startsWith("+") ? previous.text() + received.substring(1) : received;
         if (isDiskFull && !next.equals(text)) {
             throw new IOException("the disk is full");
         }
         text = isFollowed.getAsBoolean() ? next : text;
+        return new Lines(next);
     }
 }

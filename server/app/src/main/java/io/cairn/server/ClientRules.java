@@ -9,7 +9,6 @@ import io.cairn.engine.rows.Refusal;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Denial;
-import io.cairn.server.acl.User;
 import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.client.SlotRouter;
 import io.cairn.server.command.CommandTable;
@@ -128,8 +127,7 @@ final class ClientRules implements Clients, Policy {
     public void certified(Session session, List<String> names) {
         for (String name : names) {
             Account account = users.find(name);
-            User user = account == null ? null : account.user();
-            if (account != null && user != null && user.isOn()) {
+            if (account != null && account.isEnabled()) {
                 session.login(account);
                 return;
             }
@@ -219,7 +217,7 @@ final class ClientRules implements Clients, Policy {
 
     @Override
     public @Nullable String refusesUser(Session session) {
-        return users.isSuspended(session.account().name()) ? Users.SUSPENDED : null;
+        return users.refusal(session.account().name());
     }
 
     @Override

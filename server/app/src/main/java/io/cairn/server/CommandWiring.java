@@ -48,7 +48,7 @@ final class CommandWiring {
                 engine,
                 new BackupRole(engine, roles),
                 Version.text(),
-                () -> shared == null ? null : shared.archiveText());
+                isEncrypted -> shared == null ? null : shared.archiveText(isEncrypted));
         search = new SearchService(configuration, engine, storage.executor, slots.hasAllKeys);
         saves.isWalPrivate(() -> !roles.replication.hasEverSharedWal() && !backups.hasEverArchived());
         engine.janitor()

@@ -51,6 +51,7 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -112,7 +113,8 @@ public final class BackupService implements AutoCloseable {
      * Creates the service for a server.
      *
      * @param version the Cairn version
-     * @param sharedSettings supplies the users and directives that the server has from a group, or null
+     * @param sharedSettings supplies the users and directives that the server has from a group, or null, given whether
+     *     the backups are encrypted
      * @throws IOException if the directives contradict each other
      */
     public BackupService(
@@ -120,7 +122,7 @@ public final class BackupService implements AutoCloseable {
             Engine engine,
             NodeRole role,
             String version,
-            Supplier<@Nullable String> sharedSettings)
+            Function<Boolean, @Nullable String> sharedSettings)
             throws IOException {
         this.configuration = configuration;
         this.engine = engine;
@@ -129,10 +131,12 @@ public final class BackupService implements AutoCloseable {
         this.watch = engine.context().scheduler().task("backup-watch", POLL_MILLIS, this::watch);
         this.timeout = TransferTimeout.of(clock, () -> configuration.number(BackupDirectives.ARCHIVE_COMMAND_TIMEOUT));
         this.version = version;
-        this.sharedSettings = () -> configuration.isYes(BackupDirectives.BACKUP_SETTINGS) ? sharedSettings.get() : null;
         this.workDir = engine.options().directory().resolve(WORK_DIR);
         this.node = new NodeState(engine, role);
         this.encryption = new Encryption(keyFile(configuration), workDir.resolve("encrypted"));
+        this.sharedSettings = () -> configuration.isYes(BackupDirectives.BACKUP_SETTINGS)
+                ? sharedSettings.apply(encryption.isEnabled())
+                : null;
         this.destination = destination();
         this.archiver = destination == null
                 ? null

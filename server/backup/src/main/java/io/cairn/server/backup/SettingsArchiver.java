@@ -48,7 +48,7 @@ final class SettingsArchiver {
 
     /** Like {@link #send}, if the settings have changed. Unless it is urgent, a change may wait for a later call. */
     synchronized void sendChange(Progress known, boolean isUrgent, Cancellation cancellation) throws IOException {
-        if (!text().equals(sent) && (isUrgent || clock.monotonicMillis() >= notBeforeMillis)) {
+        if ((isUrgent || clock.monotonicMillis() >= notBeforeMillis) && !text().equals(sent)) {
             send(Moments.ofFileName(known.history()), known.sequence(), cancellation);
         }
     }

@@ -49,7 +49,7 @@ public final class BackupDirectives {
                     "Minimum number of base backups of each data set to keep in archive-dir, with their WAL; none is deleted before it is that many intervals old. 0 keeps all.");
     public static final Directive BACKUP_SETTINGS = SECTION.directive(Kind.YES_NO, "backup-settings", "yes")
             .doc(
-                    "Whether backups include the users and directives that a group shares. They then contain password hashes.");
+                    "Whether backups include the users and directives that a group shares. Without archive-key-file, their password hashes are sealed with the password of the replication user.");
     public static final Directive BACKUP_FOLLOWER = SECTION.directive(Kind.YES_NO, "backup-follower", "no")
             .fixed()
             .doc(

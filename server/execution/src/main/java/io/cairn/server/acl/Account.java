@@ -4,6 +4,7 @@ import io.cairn.server.command.Caller;
 import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,10 +18,13 @@ import org.jspecify.annotations.Nullable;
 public final class Account implements Caller.Principal {
     private final String name;
     private volatile @Nullable User user; // null for an account from unlimited()
+    private volatile byte[] line; // the members of a group digest all lines after each change
     private volatile @Nullable Rights limits; // null if unrestricted
+    private volatile @Nullable Suspension suspension;
 
     private Account(String name) {
         this.name = name;
+        line = format("null");
     }
 
     Account(String name, User user) {
@@ -46,7 +50,33 @@ public final class Account implements Caller.Principal {
     /** Whether a client can act as this user without authenticating. */
     public boolean isOpen() {
         User now = user;
-        return now == null || (now.isOn() && now.isOpen());
+        return now == null || (now.isOn() && now.isOpen() && suspension == null);
+    }
+
+    /** Whether the user may log in by a means other than a password. */
+    public boolean isEnabled() {
+        User now = user;
+        Suspension left = suspension;
+        return now != null && now.isOn() && (left == null || left.isEnabled());
+    }
+
+    /** Whether this node refuses some of the logins that the definition allows. */
+    public boolean isSuspended() {
+        return suspension != null;
+    }
+
+    /** Limits the logins on this node. Null ends that. */
+    public void suspend(@Nullable Suspension next) {
+        suspension = next;
+    }
+
+    /** Whether a password authenticates the user. */
+    boolean takes(byte[] password) {
+        User now = user;
+        Suspension left = suspension;
+        return now != null
+                && now.takes(password)
+                && (left == null || (left.isEnabled() && PasswordHash.isAmong(password, left.hashes())));
     }
 
     /** Whether the user may subscribe to a channel or a channel pattern. */
@@ -74,15 +104,25 @@ public final class Account implements Caller.Principal {
 
     /** Formats the user for ACL LIST. */
     public byte[] line() {
+        return line.clone();
+    }
+
+    /** Adds the {@link #line} to a checksum. */
+    public void addTo(Checksum checksum) {
+        checksum.update(line);
+    }
+
+    private byte[] format(String definition) {
         byte[] start = ("user " + name + " ").getBytes(StandardCharsets.UTF_8);
-        byte[] rules = String.valueOf(user).getBytes(StandardCharsets.ISO_8859_1);
-        byte[] line = Arrays.copyOf(start, start.length + rules.length);
-        System.arraycopy(rules, 0, line, start.length, rules.length);
-        return line;
+        byte[] rules = definition.getBytes(StandardCharsets.ISO_8859_1);
+        byte[] both = Arrays.copyOf(start, start.length + rules.length);
+        System.arraycopy(rules, 0, both, start.length, rules.length);
+        return both;
     }
 
     void become(User next) {
         user = next;
+        line = format(next.toString());
         limits = next.isEverything() ? null : next;
     }
 }

@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /**
  * Reads and writes the {@code aclfile}, which has one line per user with its name and rules.
@@ -32,6 +33,8 @@ import java.util.TreeMap;
 final class AclFile {
     private static final String REFUSED =
             "WARNING: ACL errors detected, no change to the previously active ACL rules was performed";
+
+    private static final Pattern BLANKS = Pattern.compile("[ \t]+");
 
     private final KnownCommands known;
     private final boolean allChannels;
@@ -67,16 +70,24 @@ final class AclFile {
 
     private static AclFile parse(Path path, KnownCommands known, boolean allChannels) {
         AclFile file = new AclFile(known, allChannels);
-        List<byte[]> lines;
-        try {
-            lines = ConfigText.lines(Files.readAllBytes(path));
-        } catch (IOException e) {
-            throw new AclException("Error loading ACLs, opening file '" + path + "': " + ConfigText.reason(e));
-        }
+        List<byte[]> lines = ConfigText.lines(contents(path));
         for (int i = 0; i < lines.size(); i++) {
             file.line(lines.get(i), path + ":" + (i + 1));
         }
         return file;
+    }
+
+    /** The SHA-256 of a file. */
+    static String digest(Path path) {
+        return PasswordHash.of(contents(path));
+    }
+
+    private static byte[] contents(Path path) {
+        try {
+            return Files.readAllBytes(path);
+        } catch (IOException e) {
+            throw new AclException("Error loading ACLs, opening file '" + path + "': " + ConfigText.reason(e));
+        }
     }
 
     private void line(byte[] line, String where) {
@@ -106,7 +117,7 @@ final class AclFile {
     /** Splits a line. Quotes are special only around an argument, because names and patterns may contain them. */
     private static List<String> words(byte[] line) {
         String text = new String(line, StandardCharsets.ISO_8859_1);
-        List<String> words = List.of(text.strip().split("[ \t]+"));
+        List<String> words = List.of(BLANKS.split(text.strip()));
         if (words.stream().anyMatch(word -> word.startsWith("\"") || word.startsWith("'"))) {
             List<byte[]> unquoted = ArgumentSplitter.split(line, 0, line.length);
             if (unquoted == null) {
@@ -116,7 +127,7 @@ final class AclFile {
                     .map(word -> new String(word, StandardCharsets.ISO_8859_1))
                     .toList();
         }
-        for (String word : new String(line, StandardCharsets.UTF_8).split("[ \t]+")) {
+        for (String word : BLANKS.split(new String(line, StandardCharsets.UTF_8))) {
             if (ConfigText.hasTypographicQuote(word)) {
                 throw new AclException("Typographic quotes: use \" or '");
             }
@@ -141,15 +152,21 @@ final class AclFile {
 
     /** The line of ACL LIST, which Redis can read too, or one with quotes if that would be misread. */
     private static byte[] savedLine(Account account, KnownCommands known) {
+        byte[] listed = account.line();
+        if (isReadBack(listed, account, known)) {
+            return listed;
+        }
         byte[] quoted = ("user " + QuotedRules.of(account)).getBytes(StandardCharsets.US_ASCII);
-        for (byte[] line : List.of(account.line(), quoted)) {
-            AclFile file = new AclFile(known, false);
-            file.line(line, "");
-            if (String.valueOf(account.user()).equals(String.valueOf(file.users.get(account.name())))) {
-                return line;
-            }
+        if (isReadBack(quoted, account, known)) {
+            return quoted;
         }
         throw new AclException("There was an error trying to save the ACLs: the rules of user '" + account.name()
                 + "' would not be read back");
+    }
+
+    private static boolean isReadBack(byte[] line, Account account, KnownCommands known) {
+        AclFile file = new AclFile(known, false);
+        file.line(line, "");
+        return String.valueOf(account.user()).equals(String.valueOf(file.users.get(account.name())));
     }
 }

@@ -4,6 +4,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -27,6 +28,16 @@ public final class PasswordHash {
         } catch (NoSuchAlgorithmException e) {
             throw new IllegalStateException("SHA-256 is not available", e);
         }
+    }
+
+    /** Whether a password has one of the hashes. The comparison takes constant time to prevent timing attacks. */
+    static boolean isAmong(byte[] password, List<String> hashes) {
+        byte[] given = of(password).getBytes(StandardCharsets.US_ASCII);
+        boolean isKnown = false;
+        for (String hash : hashes) {
+            isKnown |= MessageDigest.isEqual(given, hash.getBytes(StandardCharsets.US_ASCII));
+        }
+        return isKnown;
     }
 
     /** Validates a hash and returns it. */

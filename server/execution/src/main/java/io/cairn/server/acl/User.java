@@ -3,7 +3,6 @@ package io.cairn.server.acl;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -39,14 +38,17 @@ public record User(
         return root.isEverything();
     }
 
-    /** Whether the password authenticates the user. The comparison takes constant time to prevent timing attacks. */
+    /** Whether the password authenticates the user. */
     boolean takes(byte[] password) {
-        byte[] given = PasswordHash.of(password).getBytes(StandardCharsets.US_ASCII);
-        boolean isKnown = isOpen;
-        for (String hash : hashes) {
-            isKnown |= MessageDigest.isEqual(given, hash.getBytes(StandardCharsets.US_ASCII));
-        }
-        return isOn && isKnown;
+        return (PasswordHash.isAmong(password, hashes) || isOpen) && isOn;
+    }
+
+    /** Whether the user may change users. */
+    public boolean isAdministrator() {
+        byte[][] call = Stream.of("acl", "setuser", "name")
+                .map(word -> word.getBytes(StandardCharsets.US_ASCII))
+                .toArray(byte[][]::new);
+        return root.commands().isEverything() || runs("acl|setuser", call);
     }
 
     @Override

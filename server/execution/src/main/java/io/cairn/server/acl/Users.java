@@ -21,7 +21,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Predicate;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -52,10 +53,6 @@ public final class Users implements AutoCloseable {
     /** The name of the user that new clients start as. */
     public static final String DEFAULT = "default";
 
-    /** The error for a user that {@link #isSuspended}. */
-    public static final String SUSPENDED =
-            "LOADING This node may have missed changes of users, and is waiting for the primary of its group";
-
     private static final Logger LOG = LoggerFactory.getLogger(Users.class);
 
     private static final String BOTH =
@@ -78,8 +75,10 @@ public final class Users implements AutoCloseable {
     private final Map<String, Long> bytesByName = new HashMap<>(); // guarded by this
     private long bytes; // sum of bytesByName; guarded by this
     private @Nullable KnownCommands commands;
+    private final AtomicLong changes = new AtomicLong();
+    private volatile @Nullable Parsed parsed;
     private volatile @Nullable ConfiguredUsers initial;
-    private volatile Predicate<String> isSuspended = name -> false;
+    private volatile Function<String, @Nullable String> refusal = name -> null;
 
     /**
      * Creates a registry with an unrestricted {@code default} user. {@code table} is a supplier because the command
@@ -107,8 +106,10 @@ public final class Users implements AutoCloseable {
             throw new ConfigException(BOTH);
         }
         try {
+            List<Object> input = input(configuration);
             Map<String, User> defined = read(configuration);
             initial = describe(defined, configuration);
+            parsed = new Parsed(input, initial);
             replace(defined);
         } catch (AclException e) {
             throw new ConfigException(e.reason());
@@ -129,7 +130,28 @@ public final class Users implements AutoCloseable {
      * @throws ConfigException if a line of the configuration has errors
      */
     public ConfiguredUsers configured(Configuration source) {
-        return describe(read(source), source);
+        List<Object> input = input(source);
+        Parsed last = parsed;
+        if (last != null && last.input().equals(input)) {
+            return last.users();
+        }
+        ConfiguredUsers users = describe(read(source), source);
+        if (input.equals(input(source))) { // otherwise the file has changed meanwhile
+            parsed = new Parsed(input, users);
+        }
+        return users;
+    }
+
+    /** The last result of {@link #configured}. Every {@code cairn status} asks for it, and parsing many users is slow. */
+    private record Parsed(List<Object> input, ConfiguredUsers users) {}
+
+    /** Everything on which the configured users depend. */
+    private List<Object> input(Configuration source) {
+        return List.of(
+                haveFile() ? AclFile.digest(file()) : source.userLines(),
+                opensChannels(source),
+                source.text(Directives.REQUIREPASS),
+                source.text(Directives.REQUIREPASS_HASHES));
     }
 
     private Map<String, User> read(Configuration source) {
@@ -149,7 +171,10 @@ public final class Users implements AutoCloseable {
         rules.put(
                 DEFAULT,
                 guarded(line == null ? everything(known()) : line, source).toString());
-        return new ConfiguredUsers(Map.copyOf(rules), line != null);
+        return new ConfiguredUsers(
+                Collections.unmodifiableMap(rules),
+                line != null,
+                guarded(everything(known()), source).toString());
     }
 
     /** Returns every error that {@link #begin} could stop at. Call it instead of {@link #begin}. */
@@ -243,6 +268,7 @@ public final class Users implements AutoCloseable {
             account.become(user);
             listeners.forEach(listener -> listener.changed(account));
         }
+        changes.incrementAndGet();
     }
 
     // ---- authentication
@@ -252,21 +278,20 @@ public final class Users implements AutoCloseable {
         return first;
     }
 
-    /** Sets what tells, without blocking, that the definition of a user may be outdated. */
-    public void suspendWhile(Predicate<String> condition) {
-        isSuspended = condition;
+    /** Sets what supplies the {@link #refusal} of a user whose definition may be outdated. It must not block. */
+    public void refuseWith(Function<String, @Nullable String> errors) {
+        refusal = errors;
     }
 
-    /** Whether a user can neither log in nor run commands for the moment. */
-    public boolean isSuspended(String name) {
-        return isSuspended.test(name);
+    /** The error for a user that can neither log in nor run commands for the moment, otherwise null. */
+    public @Nullable String refusal(String name) {
+        return refusal.apply(name);
     }
 
-    /** Returns the user with this name and password, or null if there is none or it is disabled or suspended. */
+    /** Returns the user with this name and password, or null if there is none or it may not log in. */
     public @Nullable Account login(byte[] name, byte[] password) {
         Account account = accounts.get(new String(name, StandardCharsets.UTF_8));
-        User user = account == null ? null : account.user();
-        return account != null && user != null && user.takes(password) && !isSuspended(account.name()) ? account : null;
+        return account != null && account.takes(password) && refusal(account.name()) == null ? account : null;
     }
 
     // ---- requirepass
@@ -315,6 +340,11 @@ public final class Users implements AutoCloseable {
     /** All users, ordered by name. */
     public Collection<Account> all() {
         return Collections.unmodifiableCollection(accounts.values());
+    }
+
+    /** A number that rises after each change of a user. */
+    public long changes() {
+        return changes.get();
     }
 
     /** The user of that name, or null. */
@@ -395,6 +425,7 @@ public final class Users implements AutoCloseable {
         bytes -= Objects.requireNonNullElse(bytesByName.remove(name), 0L);
         heap.resize(bytes);
         listeners.forEach(listener -> listener.gone(account));
+        changes.incrementAndGet();
         return true;
     }
 

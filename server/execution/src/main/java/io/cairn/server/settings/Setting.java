@@ -1,6 +1,8 @@
 package io.cairn.server.settings;
 
+import java.util.Collection;
 import java.util.Locale;
+import java.util.stream.Collectors;
 
 /**
  * The name of a directive or of an ACL user.
@@ -8,6 +10,8 @@ import java.util.Locale;
  * <p><i>Immutable.</i>
  */
 public record Setting(Kind kind, String name) implements Comparable<Setting> {
+    private static final int MAX_NAMED = 10;
+
     /** What a name refers to. */
     public enum Kind {
         DIRECTIVE,
@@ -27,6 +31,14 @@ public record Setting(Kind kind, String name) implements Comparable<Setting> {
     /** The user of this name. */
     public static Setting user(String name) {
         return new Setting(Kind.USER, name);
+    }
+
+    /** The first few names, in a form that is safe in INFO, errors and the log. */
+    public static String names(Collection<Setting> settings) {
+        return settings.stream()
+                .limit(MAX_NAMED)
+                .map(setting -> setting.name().replaceAll("[^\\w.@-]", "?"))
+                .collect(Collectors.joining(" "));
     }
 
     /** Whether this names a user. */

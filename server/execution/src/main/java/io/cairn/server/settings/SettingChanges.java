@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the work of the commands that change, load or save settings. Work that throws has changed nothing. An
- * implementation may hold the client's reply until other nodes have the change.
+ * implementation may hold the client's reply until other nodes have the change, or throw after the work if they cannot
+ * receive it.
  *
  * <p><i>Thread-safe.</i>
  */

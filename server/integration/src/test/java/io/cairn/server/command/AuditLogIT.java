@@ -54,8 +54,13 @@ class AuditLogIT {
 
     @Test
     void otherCommandsThatChangeSettingsHaveALine() throws IOException {
-        try (RunningServer member =
-                        RunningServer.start("--group-enabled", "yes", "--cluster-port", "" + FreePort.find());
+        try (RunningServer member = RunningServer.start(
+                        "--group-enabled",
+                        "yes",
+                        "--min-replicas-to-ack",
+                        "0",
+                        "--cluster-port",
+                        "" + FreePort.find());
                 RunningServer single = RunningServer.inMemory();
                 RespClient group = new RespClient(member.port());
                 RespClient client = new RespClient(single.port())) {

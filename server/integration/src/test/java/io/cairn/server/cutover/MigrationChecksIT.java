@@ -7,12 +7,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.server.cluster.settings.SettingsLimits;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,6 +64,20 @@ class MigrationChecksIT {
         assertPrints(check(old, cairn), "set its maxdisk");
         cairn.text("CONFIG", "SET", "maxdisk", "1gb");
         assertEquals("the checks have passed", check(old, cairn).out().strip());
+    }
+
+    @Test
+    void refusesMoreUsersThanAGroupCanShare() throws IOException {
+        Node old = redis();
+        try (RespClient client = old.connect()) {
+            for (int i = 0; i <= SettingsLimits.MAX_USERS; i++) {
+                client.succeed("ACL", "SETUSER", "t" + i, "on");
+            }
+        }
+        NodeGroup targets = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes", "--shutdown-timeout", "0")
+                .start();
+        CommandRun run = migrate("--check", "--no-scan", old, targets.get(0), targets.get(1), targets.get(2));
+        assertPrints(run.exited(3), "the shared settings of the group would exceed 20000 users");
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.cairn.server.group;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
@@ -9,6 +10,8 @@ import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
+import io.cairn.testing.peer.Await;
+import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,6 +52,23 @@ class FormerMembersIT {
             replica.stop();
             replica.start();
         }
+    }
+
+    @Test
+    void aNodeThatHasRecordedItsRemovalAdmitsNobodyWithoutAskingAMember() throws Exception {
+        assertTrue(primary.reply("GROUP", "LEAVE").contains("Only a replica"));
+        primary.text("SET", "key", "value");
+        Node leaving = testbed.add(Program.CAIRN, MEMBER).start();
+        StandaloneGroup.create(nodes.plus(List.of(leaving))).awaitHealthy();
+        CommandRun.of("group", "remove", "-p", primary.port(), leaving).exited(0);
+        assertEquals(0, leaving.awaitExit());
+        leaving.kill();
+        for (Node node : nodes) {
+            node.kill();
+        }
+        leaving.program(Program.IN_PROCESS).revive();
+        Await.awaitText("admits no client", () -> leaving.ask("GET", "key"));
+        assertTrue(leaving.reply("AUTH", "default", "any").contains("admits no client"));
     }
 
     private Node copyOf(Node original) throws IOException {

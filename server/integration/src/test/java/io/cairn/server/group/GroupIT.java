@@ -205,7 +205,7 @@ class GroupIT {
         Node third = testbed.add(Program.IN_PROCESS, GROUP);
         CommandRun.of("backup", "restore", archive, third.directory(), "--as-replica")
                 .exited(0);
-        third.start();
+        assertContains("until it has joined its group", third.start().reply("GET", "key"));
         StandaloneGroup group = StandaloneGroup.create(NodeGroup.of(first, second, third));
         assertEquals("0", third.field("link_full_resyncs"));
         group.failOver(third);

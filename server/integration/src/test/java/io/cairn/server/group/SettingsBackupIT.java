@@ -106,6 +106,18 @@ class SettingsBackupIT {
     }
 
     @Test
+    void anUnencryptedArchiveHasNoHashButRestoresThePasswords() throws IOException {
+        member("--archive-dir", archive.toString(), "--masterauth", "replication");
+        assertFalse(Files.readString(onlyArchivedFile()).contains(Checksums.of("two")));
+        Node replica = restore("--as-replica").start();
+        replica.awaitReply("code=passwords_sealed", "INFO", "health");
+        assertTrue(replica.reply("AUTH", "app", "two").contains("WRONGPASS"));
+        replica.stop();
+        assertEquals("OK", replica.start("--masterauth", "replication").reply("AUTH", "app", "two"));
+        assertTrue(replica.reply("AUTH", "former", "one").contains("WRONGPASS"));
+    }
+
+    @Test
     void anEarlierTargetHasTheNewestUsersUntilTheyAreSaved() throws Exception {
         Node member = member("--archive-dir", archive.toString());
         Node restored = restore("--before", "FLUSHALL");
@@ -153,7 +165,7 @@ class SettingsBackupIT {
         CommandRun.of("backup", "prune", archive, "--keep", 1).exited(0);
         onlyArchivedFile();
         assertEquals("[app, default]", restore().start().text("ACL", "USERS"));
-        assertFalse(hasSettings(restore("--as-replica")));
+        assertTrue(hasSettings(restore("--as-replica")));
 
         Node successor = restore("--no-settings").start(archiving);
         Await.await("the base backup", () -> successor.ask("BACKUP", "FLUSH").matches("\\d+"));

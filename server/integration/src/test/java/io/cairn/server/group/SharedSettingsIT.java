@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.server.cluster.settings.SettingsLimits;
 import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.ConfiguredGroup;
 import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
 import io.cairn.testing.nodes.Presets;
+import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.StandaloneGroup;
 import io.cairn.testing.nodes.Testbed;
@@ -30,6 +32,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -50,7 +53,7 @@ class SharedSettingsIT {
 
     private void add(Program program, int nodeTimeoutMillis, String... more) throws IOException {
         nodes = testbed.add(3, program, Presets.group(nodeTimeoutMillis, Presets.patient(1, more)));
-        nodes.forEach(node -> node.with("--user", "retired", "on", ">old", "+@all"));
+        nodes.forEach(node -> node.with("--user", "retired", "on", ">old", "~*", "+@all"));
         nodes.configure("cluster-manual-failover-timeout", Await.PATIENCE_MILLIS);
     }
 
@@ -212,15 +215,19 @@ class SharedSettingsIT {
     }
 
     @Test
-    void statusReportsAUserThatWasRemovedFromTheFiles() throws Exception {
+    void aUserThatWasRemovedFromTheFilesIsSuspendedAndReported() throws Exception {
         ConfiguredGroup configured = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, true, true));
         Node primary = configured.awaitPrimary();
         assertFalse(ConfiguredGroup.tool("status", "-p", primary.port()).out().contains("warning: the files"));
         for (Node node : configured.nodes()) {
             ConfiguredGroup.edit(configured.userFile(node), "^user app .*", "");
         }
-        configured.restart(configured.nodes().get(1));
-        configured.assertLogin(true, "app", ConfiguredGroup.initial("app"));
+        Node restarted = configured.nodes().get(1);
+        configured.restart(restarted);
+        assertContains("WRONGPASS", restarted.reply("AUTH", "app", ConfiguredGroup.initial("app")));
+        assertEquals("OK", primary.reply("AUTH", "app", ConfiguredGroup.initial("app")));
+        restarted.awaitAll(List.of("code=users_suspended", "those of app", "ready:1"), "INFO", "health");
+        primary.text("ACL", "SETUSER", "tenant", "on", ">secret");
         assertContains(
                 " omit the user app, which still exists; to keep the value in effect, run ACL SAVE on those nodes;"
                         + " to apply the files, run GROUP RESET-SETTINGS USER app on the primary",
@@ -228,6 +235,7 @@ class SharedSettingsIT {
         assertEquals("1", primary.text("GROUP", "RESET-SETTINGS", "USER", "app"));
         configured.nodes().awaitInSync(2);
         configured.assertLogin(false, "app", ConfiguredGroup.initial("app"));
+        assertFalse(restarted.text("INFO", "health").contains("users_suspended"));
         assertFalse(ConfiguredGroup.tool("status", "-p", primary.port()).out().contains("warning: the files"));
     }
 
@@ -297,13 +305,13 @@ class SharedSettingsIT {
     }
 
     @Test
-    @Tag("full")
     void aChangeThatCannotBeReplicatedIsLocalUntilItCan() throws Exception {
         Node primary = createInProcess();
         Node replica = nodes.without(primary).get(0);
         Path obstacle = blockFile(primary);
         primary.text("CONFIG", "SET", "timeout", 1000);
         awaitProblem(primary, "settings_not_shared", "cannot_store");
+        assertContains("a failover can undo it", primary.reply("ACL", "SETUSER", "retired", "off"));
         assertEquals("[timeout, 0]", replica.text("CONFIG", "GET", "timeout"));
         Files.delete(obstacle);
         replica.awaitReply("1000", "CONFIG", "GET", "timeout");
@@ -314,10 +322,80 @@ class SharedSettingsIT {
         Await.await(
                 "the quorum is lost",
                 () -> primary.server().context().committed().lacksReplicas());
-        change(primary);
+        primary.text("CONFIG", "SET", "appendfsync", "always", "notify-keyspace-events", "Ex");
+        for (String command : List.of(
+                "GROUP RESET-SETTINGS USER retired",
+                "ACL SETUSER application on >plaintext ~* +@all",
+                "ACL DELUSER retired",
+                "ACL DELUSER retired")) {
+            assertContains("a failover can undo it", primary.reply((Object[]) command.split(" ")));
+        }
+        assertChanged(primary);
         awaitProblem(primary, "settings_not_shared", "no_quorum");
         awaitChanged(replica.start());
         Await.await("the warning ends", () -> !primary.text("INFO", "health").contains("settings_not_shared"));
+    }
+
+    /** Gives a node users whose long patterns exceed what release 2.0 accepts, or users beyond the limit. */
+    private void giveUsers(Node node, int count, int patternLength) throws IOException {
+        Path file = testbed.directory().resolve("tenants.conf");
+        String rules = " on >secret +ping ~" + "x".repeat(patternLength);
+        node.withFile(Files.write(
+                file,
+                IntStream.range(0, count).mapToObj(i -> "user t" + i + rules).toList()));
+    }
+
+    @Test
+    void largeSettingsAndTheirChangesSurviveAKillAndAHandover() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        giveUsers(nodes.get(0), 600, 4_000);
+        Node primary = create();
+        Node successor = nodes.without(primary).get(0);
+        assertEquals("1", primary.text("ACL", "DELUSER", "t1"));
+        primary.text("ACL", "SETUSER", "t2", "resetpass", ">changed");
+        nodes.awaitInSync(2);
+        successor.kill();
+        successor.start();
+        group.awaitHealthy();
+        handOver(successor);
+        assertEquals("OK", successor.reply("AUTH", "t599", "secret"));
+        assertEquals("OK", successor.reply("AUTH", "t2", "changed"));
+        assertContains("WRONGPASS", successor.reply("AUTH", "t1", "secret"));
+    }
+
+    @Test
+    void aGroupWithTooManyUsersIsNotCreated() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        giveUsers(nodes.get(0), SettingsLimits.MAX_USERS, 1);
+        assertContains(
+                "would exceed 20000 users",
+                StandaloneGroup.tryCreate(nodes.start()).exited(1).messages());
+        assertContains("group_state:joining", nodes.get(0).text("INFO", "cluster"));
+    }
+
+    /** That member runs the previous release, so this needs {@code -Dcairn.former=JAR}. */
+    @Test
+    @Tag("full")
+    void settingsStayWithinWhatAMemberOfThePreviousReleaseAccepts() throws Exception {
+        add(Program.IN_PROCESS, Presets.NEVER_MILLIS);
+        giveUsers(nodes.get(0), 485, 4_000);
+        Node old = nodes.get(2).program(PreviousRelease.program());
+        Node primary = create();
+        Object[] growth = {"ACL", "SETUSER", "large", "on", "~" + "x".repeat(100_000)};
+        assertContains("need release 3.0 on all members", primary.reply(growth));
+        assertEquals("1", primary.text("ACL", "DELUSER", "t1"));
+        old.awaitReply("WRONGPASS", "AUTH", "t1", "secret");
+
+        Node downgraded = nodes.get(1);
+        nodes.awaitInSync(2);
+        downgraded.stop();
+        downgraded.program(PreviousRelease.program()).start().awaitReply("OK", "AUTH", "t2", "secret");
+        for (Node node : List.of(old, downgraded)) {
+            node.stop();
+            node.program(Program.IN_PROCESS).start();
+            group.awaitHealthy();
+        }
+        primary.awaitReply("OK", growth);
     }
 
     @Test

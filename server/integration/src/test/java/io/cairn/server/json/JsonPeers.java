@@ -45,7 +45,7 @@ final class JsonPeers {
                 id,
                 snapshotOffset,
                 RDB,
-                words -> words.contains("protocol=2") ? "+OK " + id + " json-dialects= protocol=2\r\n" : OK);
+                words -> words.contains("protocol=3") ? "+OK " + id + " json-dialects= protocol=2\r\n" : OK);
     }
 
     private static void accept(ScriptedPrimary primary, String id, Function<List<String>, String> replies)

@@ -29,8 +29,8 @@ final class ProtocolNumberIT {
     @ParameterizedTest
     @CsvSource({
         "large-writes " + RELEASE_13 + ", ''",
-        "protocol=2, ' protocol=2( data-set=\\w+)?'",
-        "protocol=3, ' protocol=2( data-set=\\w+)?'"
+        "protocol=2, ' protocol=3( data-set=\\w+)?'",
+        "protocol=4, ' protocol=3( data-set=\\w+)?'"
     })
     void admitsThePreviousAndLaterReleases(String capabilities, String fields) throws IOException {
         try (RunningServer primary = RunningServer.start();

@@ -16,6 +16,7 @@ import io.cairn.server.info.InfoValues;
  * <p>{@code bus_peer_refused} lasts for 30 seconds after a refusal. Other problems follow the INFO fields
  * {@code group_primary_port:closed}, {@code group_users_differ}, {@code group_settings_differ},
  * {@code group_settings_rescued}, {@code group_settings_rejected}, {@code group_duplicate_ids},
+ * {@code group_users_suspended}, {@code group_user_spared}, {@code group_passwords_sealed}, {@code group_removed},
  * {@code link_removed_from_group}, {@code unfollowable_replica_ids}, {@code unfollowable_replica_reason} and
  * {@code not_counting_reason}.
  */
@@ -177,7 +178,7 @@ final class GroupProblems {
     }
 
     private static void identity(InfoValues snapshot, Problems found) {
-        if (snapshot.has("link_removed_from_group")) {
+        if (snapshot.has("link_removed_from_group") || snapshot.has("group_removed")) {
             found.critical(
                     "removed_from_group",
                     "The group has removed this node, so it receives and serves no data.",
@@ -208,7 +209,8 @@ final class GroupProblems {
                     switch (reason) {
                         case "cannot_store" ->
                             "Make the data directory writable; the server log has the error. The node retries by itself.";
-                        case "too_large" -> "Delete users until the shared settings fit into 2 MB.";
+                        case "too_large" ->
+                            "Delete users until the shared settings are within their limits, or upgrade all members.";
                         default ->
                             "Bring the other members back, which then receive the change. Repeat it if another node becomes the primary first.";
                     });
@@ -219,6 +221,7 @@ final class GroupProblems {
                             + ", so a failover can undo them.",
                     "Upgrade those nodes. If one of them is the primary, hand over to a node that shares.");
         }
+        logins(snapshot, found);
         if (snapshot.has("group_settings_rescued")) {
             found.warning(
                     "settings_rescued",
@@ -231,6 +234,25 @@ final class GroupProblems {
                     "settings_rejected",
                     "This node could not apply the shared value of " + snapshot.text("group_settings_rejected") + ".",
                     "See the server log for the cause. Fix it, or set another value on the primary.");
+        }
+    }
+
+    private static void logins(InfoValues snapshot, Problems found) {
+        String suspended = snapshot.text("group_users_suspended");
+        String spared = snapshot.text("group_user_spared");
+        if (snapshot.has("group_users_suspended") || snapshot.has("group_user_spared")) {
+            found.warning(
+                    "users_suspended",
+                    "This node's files have revoked logins that the shared users still have."
+                            + (suspended.isEmpty() ? "" : " This node refuses those of " + suspended + ".")
+                            + (spared.isEmpty() ? "" : " It still admits " + spared + ", its last administrator."),
+                    "On the primary, apply the edit with ACL LOAD or GROUP RESET-SETTINGS USER NAME, or keep the user with ACL SETUSER NAME on.");
+        }
+        if (snapshot.has("group_passwords_sealed")) {
+            found.warning(
+                    "passwords_sealed",
+                    "The restored users have no passwords, because this server lacks the replication password of their group.",
+                    "Restart it with that password as masterauth. Or set new passwords, delete group-settings.sealed in its directory, and restart it.");
         }
     }
 }

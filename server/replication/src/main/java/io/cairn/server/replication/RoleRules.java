@@ -5,6 +5,7 @@ import io.cairn.replication.Replication;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.GroupDirectives;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,12 +22,15 @@ public final class RoleRules {
     private static final String FETCHING = "LOADING Cairn is fetching acknowledged writes from a replica";
     private static final String EMPTY = "LOADING This replica has not received the data of its primary yet";
 
+    private static final String NOT_JOINED =
+            "LOADING This replica serves no data until it has joined its group, whose users may have changed";
     private static final String WRONG_DATA =
             "LOADING This replica has skipped a command of its primary, and needs a full resync";
     private static final String STEPS_DOWN = "MISCONF This primary cannot write to its disk, and its replicas can.";
 
     private final Engine engine;
     private final Replication replication;
+    private final boolean isGroupNode;
     private volatile int minReplicas;
     private volatile long minReplicasLagMillis;
     private volatile boolean servesStale = true;
@@ -34,6 +38,7 @@ public final class RoleRules {
     RoleRules(Engine engine, Replication replication, Configuration configuration) {
         this.engine = engine;
         this.replication = replication;
+        isGroupNode = configuration.isYes(GroupDirectives.ENABLED);
         configuration.follow(Directives.MIN_REPLICAS, value -> minReplicas = Integer.parseInt(value));
         configuration.follow(Directives.MIN_REPLICAS_LAG, value -> minReplicasLagMillis = Long.parseLong(value) * 1000);
         configuration.follow(Directives.SERVE_STALE, value -> servesStale = value.equals("yes"));
@@ -72,6 +77,9 @@ public final class RoleRules {
 
     /** Returns the error reply for a read of keys, or null if this node has data that it may serve. */
     public @Nullable String refusesKeys() {
+        if (isGroupNode && replication.isStandby()) {
+            return NOT_JOINED; // its backup may be older than a revocation
+        }
         return replication.lacksData() ? EMPTY : replication.hasWrongData() ? WRONG_DATA : null;
     }
 

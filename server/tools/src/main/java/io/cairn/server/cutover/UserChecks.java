@@ -1,5 +1,6 @@
 package io.cairn.server.cutover;
 
+import io.cairn.server.cluster.settings.SettingsLimits;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ final class UserChecks {
     private final Move move;
     private final Participant source;
     private final Findings findings;
+    private final Map<String, String> sourceLines = new TreeMap<>(); // the rules by name, once they are needed
 
     UserChecks(Move move, Findings findings) {
         this.move = move;
@@ -36,10 +38,36 @@ final class UserChecks {
             checkRewrite(target, after);
             Set<String> names = new TreeSet<>(before.keySet());
             names.addAll(after.keySet());
+            if (!fitsIntoGroup(target, before, after)) {
+                return; // advice to copy the users would be wrong
+            }
             for (String name : names) {
                 compare(name, before.getOrDefault(name, Set.of()), target, after.getOrDefault(name, Set.of()));
             }
         }
+    }
+
+    /** Reports if the new group could not share the users that the target has, together with those that it still needs. */
+    private boolean fitsIntoGroup(Participant target, Map<String, Set<String>> before, Map<String, Set<String>> after)
+            throws IOException {
+        if (!move.isToGroup() || !target.directive("group-share-settings").equals("yes")) {
+            return true;
+        }
+        Map<String, Set<String>> shared = new TreeMap<>(before);
+        shared.values().removeIf(rules -> !rules.contains("on"));
+        shared.putAll(after);
+        shared.remove("default");
+        shared.remove(target.directive("masteruser"));
+        long bytes = shared.entrySet().stream()
+                .mapToLong(user -> SettingsLimits.bytes(user.getKey(), user.getValue()))
+                .sum();
+        String limit = SettingsLimits.exceededBy(shared.size(), bytes);
+        if (limit != null) {
+            findings.problem(
+                    "the shared settings of the group would exceed " + limit,
+                    "delete users, or start the targets with group-share-settings no");
+        }
+        return limit == null;
     }
 
     private void compare(String name, Set<String> before, Participant target, Set<String> after) throws IOException {
@@ -78,10 +106,15 @@ final class UserChecks {
     }
 
     private List<String> rulesInOrder(String name) throws IOException {
-        return source.list("ACL", "LIST").stream()
-                .map(Participant::text)
-                .filter(line -> line.startsWith("user " + name + " "))
-                .flatMap(line -> Stream.of(line.split(" ", -1)).skip(2))
+        if (sourceLines.isEmpty()) {
+            for (Object line : source.list("ACL", "LIST")) {
+                String[] words = Participant.text(line).split(" ", 3);
+                if (words.length == 3) {
+                    sourceLines.put(words[1], words[2]);
+                }
+            }
+        }
+        return Stream.of(sourceLines.getOrDefault(name, "").split(" ", -1))
                 .map(rule -> rule.replaceFirst("^(\\(?)alldbs(\\)?)$", "$1$2")) // only Valkey has this rule
                 .filter(rule -> !rule.isEmpty())
                 .toList();

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         name = "apply",
         description = {
             "Sets the shared users and directives that a configuration defines, with commands on the primary.",
-            "It is meant for deployments, because a restart with a new file changes no shared value."
+            "It is meant for deployments, because a restart with a new file grants no login and changes no shared value."
         },
         footer = {
             "",

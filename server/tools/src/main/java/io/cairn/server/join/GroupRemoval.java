@@ -2,6 +2,7 @@ package io.cairn.server.join;
 
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.ListedNode;
+import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.EOFException;
 import java.io.IOException;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>Require 2N + 1 healthy members without the node, so that the group still tolerates the loss of N.
  *   <li>Hand over if it is the primary.
  *   <li>Set its priority to 0, and wait until the membership has changed.
- *   <li>Shut it down.
+ *   <li>Make it record its removal, and shut it down.
  *   <li>Make the others forget it. A forgotten node counts as gone, so the primary too must find it down first.
  * </ol>
  */
@@ -55,6 +56,7 @@ final class GroupRemoval {
             if (isMember && group.acks() > 0 && group.follows(running)) {
                 throw new Rounds.Pending(leaving.address() + " to leave the membership");
             }
+            recordRemoval(running);
             shutDown(running);
             throw new Rounds.Pending(leaving.address() + " to shut down");
         }
@@ -63,6 +65,16 @@ final class GroupRemoval {
             throw new Rounds.Pending(leaving.address() + " to leave the membership");
         }
         report(group);
+    }
+
+    /** A full disk, or a release without the command, must not prevent the removal. */
+    private void recordRemoval(NodeView node) throws IOException {
+        try {
+            node.address().call(nodes.login(), "GROUP", "LEAVE");
+        } catch (RefusedException e) {
+            console.say("warning: " + leaving.address() + " has not recorded its removal, so it would admit its old"
+                    + " users if it started again: " + e.error());
+        }
     }
 
     /** A node that obeys closes the connection without a reply. The next round shows whether it has stopped. */

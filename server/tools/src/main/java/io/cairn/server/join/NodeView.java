@@ -1,6 +1,7 @@
 package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.server.cluster.settings.SettingsLimits;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ListedNode;
 import io.cairn.server.tool.Login;
@@ -48,7 +49,7 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
         try {
             address.call(login, command);
         } catch (RefusedException e) {
-            if (!e.error().startsWith("ERR")) {
+            if (!e.error().startsWith("ERR") || e.error().startsWith(SettingsLimits.EXCEEDED)) {
                 throw e;
             }
             throw new Rounds.Pending(address + " to accept " + command[0] + " " + subcommand[0] + ": " + e.error());

@@ -58,7 +58,7 @@ final class Rounds {
     static boolean isTransient(IOException e) {
         Throwable cause = e.getCause();
         return e instanceof Pending
-                || (e instanceof RefusedException refused && refused.error().startsWith("LOADING"))
+                || (e instanceof RefusedException refused && refused.error().matches("(LOADING|NOREPLICAS) .*"))
                 || (cause instanceof RefusedException login && login.error().startsWith("LOADING"))
                 || cause instanceof SocketException
                 || cause instanceof SocketTimeoutException

@@ -98,7 +98,7 @@ public final class Restorer {
         return this;
     }
 
-    /** Sets whether {@link #restore} also restores the {@link ArchivedSettings}, which it does not by default. */
+    /** Sets whether a restore includes the {@link ArchivedSettings}, which it does not by default. */
     public Restorer withSettings(boolean restores) {
         restoresSettings = restores;
         return this;
@@ -185,7 +185,7 @@ public final class Restorer {
         EngineOptions into = options.apply(base);
         DirectoryRestore.requireFree(into.directory());
         requireSpace(base, into.directory());
-        String settings = restoresSettings && !mode.equals(AS_REPLICA) ? settings(catalog, plan) : null;
+        String settings = restoresSettings ? settings(catalog, plan) : null;
         plan.notes().forEach(listener::say);
         listener.say("restoring base backup " + base.name() + " and " + plan.logBytes() + " bytes of log, up to offset "
                 + plan.position());

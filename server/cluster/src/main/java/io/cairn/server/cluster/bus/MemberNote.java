@@ -16,7 +16,7 @@ import java.nio.ByteBuffer;
  *   17  4 digest of the directives
  *   21  4 digest of their changes at runtime
  *   25  1 1: the node shares settings
- *   26  1 not part of the note: {@link Header#protocol}
+ *   26  1 {@link Header#protocol}, which the header writes
  *   27  2 process token
  * </pre>
  *
@@ -29,6 +29,7 @@ import java.nio.ByteBuffer;
  * @param readState whether it can serve reads as a replica
  * @param settings the digests of its directives
  * @param processToken a random number from 1 to 65535 that tells two processes with one ID apart, or 0
+ * @param protocol the number of its release's protocol
  */
 public record MemberNote(
         int discoveryPort,
@@ -37,7 +38,8 @@ public record MemberNote(
         PromotionReason promotionReason,
         ReadState readState,
         SettingsNote settings,
-        int processToken) {
+        int processToken,
+        int protocol) {
     private static final int AT = 2216;
     private static final int USERS_DIGEST_AT = 2;
     private static final int TOKEN_AT = 27;
@@ -50,6 +52,7 @@ public record MemberNote(
             PromotionReason.UNKNOWN,
             ReadState.NOT_SERVING,
             new SettingsNote(0, 0, false),
+            0,
             0);
 
     static MemberNote read(ByteBuffer message) {
@@ -61,7 +64,8 @@ public record MemberNote(
                 PromotionReason.of(in.get()),
                 ReadState.of(in.get()),
                 new SettingsNote(in.getInt(), in.getInt(), in.get() != 0),
-                in.getShort(TOKEN_AT) & 0xffff);
+                in.getShort(TOKEN_AT) & 0xffff,
+                message.get(Layout.PROTOCOL_AT) & 0xff);
     }
 
     /** Sets the digest of the users in a serialized message to 0, which is also what a cluster node sends there. */

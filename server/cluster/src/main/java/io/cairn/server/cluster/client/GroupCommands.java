@@ -8,6 +8,7 @@ import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.settings.PasswordSource;
+import io.cairn.server.cluster.settings.RemovalMark;
 import io.cairn.server.cluster.settings.SettingsCommands;
 import io.cairn.server.cluster.settings.SettingsOwner;
 import io.cairn.server.command.Call;
@@ -58,6 +59,8 @@ public final class GroupCommands {
                 .sub(ClusterCommands.change("create", 2, call -> ok(this::create)))
                 .sub(ClusterCommands.change("meet", -4, call -> ClusterCommands.meet(call, control())))
                 .sub(ClusterCommands.change("forget", 3, call -> ok(node -> node.forget(call.text(2)))))
+                .sub(Command.of("leave", 2, call -> ok(this::leave))
+                        .flags(Flag.STALE, Flag.ADMIN, Flag.NOSCRIPT, Flag.OFF_LOOP))
                 .sub(ClusterCommands.change("replicate", 3, call -> ok(node -> replicate(node, call.text(2))))
                         .flags(Flag.EXCLUSIVE, Flag.PREEMPTS))
                 .sub(ClusterCommands.change("failover", -2, call -> ClusterCommands.failover(call, control())))
@@ -79,6 +82,8 @@ public final class GroupCommands {
                         "    Remove a node. Send this command to all other nodes within a minute.",
                         "INFO",
                         "    Return the state of the election, in the format of CLUSTER INFO.",
+                        "LEAVE",
+                        "    Record that this replica is being removed. After its next start, it admits no client.",
                         "MEET <ip> <port> [<bus-port>]",
                         "    Start a handshake with another node.",
                         "MYID",
@@ -147,6 +152,18 @@ public final class GroupCommands {
             throw new CommandException("ERR This node already knows the primary of a group");
         }
         settings.createGroup(node::createGroup);
+    }
+
+    private void leave(ClusterControl node) {
+        ClusterNode myself = node.topology().myself();
+        if (!myself.is(NodeFlag.REPLICA)) {
+            throw new CommandException("ERR Only a replica can leave its group");
+        }
+        try {
+            new RemovalMark(configuration, myself.id()).create();
+        } catch (IOException e) {
+            throw new CommandException("ERR cannot record the removal: " + e.getMessage());
+        }
     }
 
     private static void replicate(ClusterControl node, String id) {

@@ -1,5 +1,6 @@
 package io.cairn.server.cluster.group;
 
+import io.cairn.replication.peer.Protocol;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
 import io.cairn.server.cluster.bus.MemberNote;
@@ -41,6 +42,11 @@ record BusMembers(ClusterService cluster) implements SharingMembers {
         int own = cluster.groupBus().own().settings().digest();
         return own != 0
                 && notes().allMatch(note -> note != null && note.settings().digest() == own);
+    }
+
+    @Override
+    public boolean acceptLargeSettings() {
+        return notes().allMatch(note -> note != null && note.protocol() >= Protocol.LARGE_DOCUMENTS);
     }
 
     /** The notes of the other nodes, with null for one that has sent none. */

@@ -2,6 +2,7 @@ package io.cairn.server.cluster.group;
 
 import io.cairn.engine.Engine;
 import io.cairn.replication.Replication;
+import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.replica.LinkState;
 import io.cairn.replication.replica.ReplicaLink;
 import io.cairn.server.acl.Users;
@@ -13,6 +14,7 @@ import io.cairn.server.cluster.bus.PromotionReason;
 import io.cairn.server.cluster.bus.Standing;
 import io.cairn.server.cluster.service.ClusterService;
 import io.cairn.server.cluster.service.GroupBus;
+import io.cairn.server.cluster.settings.RemovalMark;
 import io.cairn.server.cluster.settings.SettingsComparison;
 import io.cairn.server.cluster.settings.SettingsReplication;
 import io.cairn.server.cluster.settings.SharedSettings;
@@ -74,6 +76,7 @@ public final class GroupService implements PrimaryRoute {
     private final SharedSettings shared;
     private final SettingsReplication sharing;
     private final LoginGate gate;
+    private final boolean isRemoved;
     private final SettingsComparison comparison;
     private final Relays relays;
     private final PrimaryPort port = new PrimaryPort();
@@ -112,7 +115,17 @@ public final class GroupService implements PrimaryRoute {
         BusMembers members = new BusMembers(cluster);
         gate = new LoginGate(cluster, replication, sessions, users, shared);
         sharing = new SettingsReplication(shared, engine, replication, members, gate::received);
-        users.suspendWhile(name -> gate.suspends(name) && !sharing.leads());
+        isRemoved = new RemovalMark(
+                        configuration, cluster.control().topology().myself().id())
+                .exists();
+        if (isRemoved) {
+            LOG.warn("this node was removed from its group, and admits no client");
+            users.refuseWith(name -> RemovalMark.ERROR);
+            // The others still count it as a member if the removal was interrupted.
+            configuration.set(List.of(new Configuration.Change(Directives.REPLICA_PRIORITY.name(), "0")));
+        } else {
+            users.refuseWith(name -> gate.stops(name) && !sharing.leads() ? LoginGate.ERROR : null);
+        }
         comparison = new SettingsComparison(configuration, sharing, engine.clock()::monotonicMillis);
         relays = new Relays(
                 this,
@@ -179,7 +192,8 @@ public final class GroupService implements PrimaryRoute {
                         cluster.promotionReason(),
                         reads.update(isIndexUnready),
                         comparison.note(),
-                        processToken));
+                        processToken,
+                        Protocol.CURRENT));
         recordPrimary();
         if (isSettled()) {
             settledMillis = now;
@@ -339,6 +353,9 @@ public final class GroupService implements PrimaryRoute {
         }
         fields.add("group_draining", cluster.handover().isDraining() ? 1 : 0);
         fields.add("group_bus_port", now.myself().busPort());
+        if (isRemoved) {
+            fields.add("group_removed", 1);
+        }
         addLocalPasswords(fields);
         addSuccession(fields);
         List<String> duplicates = cluster.groupBus().duplicateIds();

@@ -40,6 +40,10 @@ import org.slf4j.LoggerFactory;
 final class LoginGate {
     private static final Logger LOG = LoggerFactory.getLogger(LoginGate.class);
 
+    /** The error for a user that the gate {@link #stops}. */
+    static final String ERROR =
+            "LOADING This node may have missed changes of users, and is waiting for the primary of its group";
+
     private static final long ANSWER_MILLIS = 2_000;
     private static final long ELECTION_MILLIS = 30_000;
 
@@ -71,7 +75,7 @@ final class LoginGate {
     }
 
     /** Whether a user must wait for the primary. It does not block. */
-    boolean suspends(String user) {
+    boolean stops(String user) {
         return isClosed && shared.mayShareUser(user);
     }
 

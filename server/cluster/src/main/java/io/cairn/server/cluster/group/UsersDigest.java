@@ -1,15 +1,11 @@
 package io.cairn.server.cluster.group;
 
-import io.cairn.server.acl.Account;
 import io.cairn.server.acl.Users;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
- * A digest of the ACL users, by which the nodes of a group notice that theirs differ. It is recomputed once per second,
- * because users are created without a notification.
+ * A digest of the ACL users, by which the nodes of a group notice that theirs differ. After a change it is recomputed, at most
+ * once per second.
  *
  * <p><i>Confined to the bus thread.</i>
  */
@@ -17,7 +13,7 @@ final class UsersDigest {
     private static final long PERIOD_MILLIS = 1_000;
 
     private final Users users;
-    private List<Object> digested = List.of();
+    private long digestedChanges = -1;
     private long digest;
     private long checkedMillis;
 
@@ -29,15 +25,11 @@ final class UsersDigest {
     long value(long nowMillis) {
         if (digest == 0 || nowMillis - checkedMillis >= PERIOD_MILLIS) {
             checkedMillis = nowMillis;
-            List<Object> now = new ArrayList<>();
-            for (Account account : users.all()) {
-                now.add(account.name());
-                now.add(Objects.requireNonNullElse(account.user(), ""));
-            }
-            if (!now.equals(digested)) {
-                digested = now;
+            long changes = users.changes();
+            if (changes != digestedChanges) {
+                digestedChanges = changes;
                 CRC32C checksum = new CRC32C();
-                users.all().forEach(account -> checksum.update(account.line()));
+                users.all().forEach(account -> account.addTo(checksum));
                 digest = checksum.getValue() + 1;
             }
         }

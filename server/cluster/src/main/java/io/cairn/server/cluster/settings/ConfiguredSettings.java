@@ -8,7 +8,9 @@ import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.settings.Setting;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -18,15 +20,17 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Immutable.</i>
  *
  * @param values they include {@code group-share-settings} only if it is set explicitly
+ * @param required the rules that {@code requirepass} alone gives {@code default}, or null until the users are loaded
  */
-record ConfiguredSettings(Map<Setting, String> values) {
+record ConfiguredSettings(
+        Map<Setting, String> values, @Nullable String required) {
     /** The directives of a configuration that has just been loaded. */
     static ConfiguredSettings of(Configuration loaded) {
         Map<Setting, String> values = new HashMap<>(LiveSettings.directivesOf(loaded));
         if (loaded.origin(GroupDirectives.SHARE_SETTINGS) != null) {
             values.put(SettingsDocument.SHARING, loaded.text(GroupDirectives.SHARE_SETTINGS));
         }
-        return new ConfiguredSettings(Map.copyOf(values));
+        return new ConfiguredSettings(Map.copyOf(values), null);
     }
 
     /**
@@ -46,7 +50,11 @@ record ConfiguredSettings(Map<Setting, String> values) {
     ConfiguredSettings with(ConfiguredUsers users) {
         Map<Setting, String> all = new HashMap<>(values);
         users.rules().forEach((name, rules) -> all.put(Setting.user(name), rules));
-        return new ConfiguredSettings(Map.copyOf(all));
+        return new ConfiguredSettings(Collections.unmodifiableMap(all), users.withoutLine());
+    }
+
+    List<Setting> users() {
+        return values.keySet().stream().filter(Setting::isUser).toList();
     }
 
     @Nullable

@@ -9,6 +9,7 @@ import io.cairn.server.settings.Setting;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,13 +67,15 @@ public final class DetachedSettings implements SettingsOwner {
 
     @Override
     public void save(Session client, boolean savesUsers, Runnable work) {
-        run(work, work);
+        Runnable saving = () -> settings.suspensions.saving(work);
+        run(saving, saving);
     }
 
     @Override
-    public int reset(Session client, Predicate<Setting> selected) {
+    public int reset(Session client, Predicate<Setting> selected, IntConsumer applied) {
         AtomicInteger count = new AtomicInteger();
         run(() -> count.set(editor.reset(selected)), () -> {});
+        applied.accept(count.get());
         return count.get();
     }
 

@@ -69,6 +69,10 @@ final class LiveSettings {
         return Setting.user(PasswordSource.replicationUser(configuration));
     }
 
+    String replicationPassword() {
+        return configuration.text(Directives.MASTERAUTH);
+    }
+
     /** All users, or none until they are loaded. */
     List<Setting> userNames() {
         return users == null

@@ -47,6 +47,12 @@ public final class PasswordSource {
                 .anyMatch(source -> !isFile(source));
     }
 
+    /** Whether the command line, standard input or a pipe sets a directive. It accesses the disk. */
+    static boolean isArgument(Configuration configuration, Directive directive) {
+        ConfigLine origin = configuration.origin(directive);
+        return origin != null && !isFile(origin.source());
+    }
+
     /** Whether an included file defines any user, {@code requirepass} or {@code masterauth}. It accesses the disk. */
     public static boolean hasIncludes(Configuration configuration) {
         return Stream.concat(
@@ -57,7 +63,7 @@ public final class PasswordSource {
                 .anyMatch(source -> !configuration.isMainFile(source) && isFile(source));
     }
 
-    private static boolean isFile(String source) {
+    static boolean isFile(String source) {
         Path path = Path.of(source);
         return path.isAbsolute() && Files.isRegularFile(path);
     }

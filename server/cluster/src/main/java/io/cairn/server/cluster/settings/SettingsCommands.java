@@ -9,6 +9,7 @@ import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,11 +55,9 @@ public record SettingsCommands(
         Session session = Session.of(call);
         session.changesUsers(true);
         try {
-            return Reply.integer(session.transaction().once(call.args(), () -> {
-                int changed = shared.reset(session, selected);
-                AuditLog.record(session, "GROUP RESET-SETTINGS " + selectionText(call) + " changed=" + changed);
-                return changed;
-            }));
+            IntConsumer audit = changed ->
+                    AuditLog.record(session, "GROUP RESET-SETTINGS " + selectionText(call) + " changed=" + changed);
+            return Reply.integer(session.transaction().once(call.args(), () -> shared.reset(session, selected, audit)));
         } finally {
             session.changesUsers(false);
         }

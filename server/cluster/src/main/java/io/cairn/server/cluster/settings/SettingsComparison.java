@@ -122,7 +122,7 @@ public final class SettingsComparison {
         if (!isSharing()) {
             return;
         }
-        int changes = sharing.settings.changed().size();
+        long changes = sharing.settings.changedCount();
         fields.add("group_shared_settings", changes);
         fields.add("group_settings_format", document.isComplete() ? 2 : 1);
         if (changes > 0) {

@@ -1,12 +1,14 @@
 package io.cairn.server.cluster.settings;
 
 import io.cairn.server.acl.Users;
+import io.cairn.server.cluster.settings.SettingsEntries.Entry;
 import io.cairn.server.config.GroupDirectives;
 import io.cairn.server.settings.Setting;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
@@ -26,15 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param localUsers the replication users, which a complete document omits without deleting them
  */
 record SettingsDocument(
-        long revision, long aclSave, boolean isComplete, Set<Setting> localUsers, Map<Setting, Entry> entries) {
-    /**
-     * @param revision that of the command that has set it, or 0 if it was seeded
-     * @param value the directive's value or the user's rules, or null if the user was deleted
-     */
-    record Entry(long revision, @Nullable String value) {}
-
+        long revision, long aclSave, boolean isComplete, Set<Setting> localUsers, SettingsEntries entries) {
     /** Stands for no document, and is neither stored nor sent. */
-    static final SettingsDocument EMPTY = new SettingsDocument(0, 0, false, Set.of(), Map.of());
+    static final SettingsDocument EMPTY = new SettingsDocument(0, 0, false, Set.of(), SettingsEntries.NONE);
 
     static final Setting DEFAULT_USER = Setting.user(Users.DEFAULT);
     static final Setting SHARING = Setting.directive(GroupDirectives.SHARE_SETTINGS.name());
@@ -43,18 +39,17 @@ record SettingsDocument(
 
     SettingsDocument {
         localUsers = Collections.unmodifiableSet(new TreeSet<>(localUsers));
-        entries = Collections.unmodifiableMap(new TreeMap<>(entries));
     }
 
     /** Whether this document decides on a setting, which it may do by omitting a user. */
     boolean covers(Setting setting) {
-        return entries.containsKey(setting)
+        return entries.get(setting) != null
                 || (isComplete && setting.isUser() && !localUsers.contains(setting) && !setting.equals(DEFAULT_USER));
     }
 
     /** The entry of a setting, or one without a value. */
     Entry entry(Setting setting) {
-        return entries.getOrDefault(setting, ABSENT);
+        return Objects.requireNonNullElse(entries.get(setting), ABSENT);
     }
 
     @Nullable
@@ -64,7 +59,7 @@ record SettingsDocument(
 
     /** Whether it decides on any user or directive other than {@link #SHARING}. */
     boolean hasValues() {
-        return isComplete || entries.keySet().stream().anyMatch(setting -> !setting.equals(SHARING));
+        return isComplete || entries.settings().anyMatch(setting -> !setting.equals(SHARING));
     }
 
     long nextRevision() {
@@ -73,14 +68,11 @@ record SettingsDocument(
 
     /** The next revision, with these entries. */
     SettingsDocument with(Map<Setting, Entry> changes) {
-        Map<Setting, Entry> next = new TreeMap<>(entries);
-        next.putAll(changes);
-        if (isComplete) {
-            next.values().removeIf(entry -> entry.value() == null);
-        }
+        Map<Setting, @Nullable Entry> next = new HashMap<>();
+        changes.forEach((setting, entry) -> next.put(setting, isComplete && entry.value() == null ? null : entry));
         Set<Setting> local = new TreeSet<>(localUsers);
         local.removeAll(changes.keySet());
-        return new SettingsDocument(nextRevision(), aclSave, isComplete, local, next);
+        return new SettingsDocument(nextRevision(), aclSave, isComplete, local, entries.with(next));
     }
 
     /** This revision, as one that lists all users. It omits the replication user, unless that has been shared before. */
@@ -125,19 +117,20 @@ record SettingsDocument(
 
     /** Whether it records that the group does not share its settings. */
     boolean isTurnedOff() {
-        return entries.containsKey(SHARING);
+        return entries.get(SHARING) != null;
     }
 
     /** This revision, with that record. {@code command} is the revision of the command that has ended the sharing, or 0. */
     SettingsDocument turnedOff(long command) {
-        Map<Setting, Entry> next = new TreeMap<>(entries);
-        next.put(SHARING, new Entry(command, "no"));
-        return new SettingsDocument(revision, aclSave, isComplete, localUsers, next);
+        return replacing(Map.of(SHARING, new Entry(command, "no")));
+    }
+
+    /** This revision, with these entries. */
+    SettingsDocument replacing(Map<Setting, Entry> replaced) {
+        return new SettingsDocument(revision, aclSave, isComplete, localUsers, entries.with(replaced));
     }
 
     private SettingsDocument without(BiPredicate<Setting, Entry> isRemoved) {
-        Map<Setting, Entry> next = new TreeMap<>(entries);
-        next.entrySet().removeIf(each -> isRemoved.test(each.getKey(), each.getValue()));
-        return new SettingsDocument(revision, aclSave, isComplete, localUsers, next);
+        return new SettingsDocument(revision, aclSave, isComplete, localUsers, entries.without(isRemoved));
     }
 }

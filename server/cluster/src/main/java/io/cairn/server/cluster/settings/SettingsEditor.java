@@ -6,7 +6,7 @@ import static io.cairn.server.cluster.settings.SettingsDocument.SHARING;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.server.acl.AclException;
 import io.cairn.server.acl.ConfiguredUsers;
-import io.cairn.server.cluster.settings.SettingsDocument.Entry;
+import io.cairn.server.cluster.settings.SettingsEntries.Entry;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.config.Directives;
 import io.cairn.server.settings.Setting;
@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,14 +43,22 @@ final class SettingsEditor {
 
     private static final Logger LOG = LoggerFactory.getLogger(SettingsEditor.class);
 
-    /** The part of the document that enabled users cannot take, so that revocations and directives still fit. */
-    private static final int RESERVED_BYTES = 32 << 10;
+    private static final String NEEDS_UPGRADE = "ERR Shared settings of more than " + SharedDocument.FORMER_MAX_LENGTH
+            + " bytes need release 3.0 on all members. Upgrade them, and start or remove those that are down";
 
     private final SharedSettings settings;
     private final LiveSettings live;
+    private final BooleanSupplier mayBeLarge;
 
+    /** Creates the editor of a node without other members. */
     SettingsEditor(SharedSettings settings) {
+        this(settings, () -> true);
+    }
+
+    /** @param mayBeLarge see {@link SharingMembers#acceptLargeSettings} */
+    SettingsEditor(SharedSettings settings, BooleanSupplier mayBeLarge) {
         this.settings = settings;
+        this.mayBeLarge = mayBeLarge;
         live = settings.live;
     }
 
@@ -60,9 +69,8 @@ final class SettingsEditor {
         if (role == Role.REPLICA
                 && settings.sharesUser(user.name())
                 && !Objects.equals(rules.get(), live.value(user))) {
-            throw new CommandException(
-                    "READONLY You can't change the shared user " + SharedSettings.names(List.of(user))
-                            + " on a replica. Send the command to the primary of the group.");
+            throw new CommandException("READONLY You can't change the shared user " + Setting.names(List.of(user))
+                    + " on a replica. Send the command to the primary of the group.");
         }
     }
 
@@ -104,21 +112,26 @@ final class SettingsEditor {
         Map<Setting, @Nullable String> before = new HashMap<>();
         affected.forEach(setting -> before.put(setting, live.value(setting)));
         work.run();
-        if (role == Role.PRIMARY && !share(affected)) {
+        String refusal = role == Role.PRIMARY ? share(affected) : null;
+        if (refusal != null) {
             live.apply(affected, before::get);
-            throw new CommandException("ERR The shared settings would exceed " + SharedDocument.MAX_LENGTH
-                    + " bytes. Delete users to free space");
+            settings.suspensions.enforce();
+            throw new CommandException(refusal);
+        }
+        if (role != Role.REPLICA) {
+            settings.suspensions.decide(affected);
         }
     }
 
-    /** Makes the live values the shared ones. Returns false if the document would become too large. */
-    boolean share(Collection<Setting> changed) {
+    /** Makes the live values the shared ones. Returns the error if the document would become too large, otherwise null. */
+    @Nullable
+    String share(Collection<Setting> changed) {
         SettingsDocument document = settings.document();
-        if (!changed.isEmpty() && !advance(document.with(entries(changed, document.nextRevision())))) {
-            return false;
+        String refusal = changed.isEmpty() ? null : advance(document.with(entries(changed, document.nextRevision())));
+        if (refusal == null) {
+            changed.forEach(settings.rescued::remove);
         }
-        changed.forEach(settings.rescued::remove);
-        return true;
+        return refusal;
     }
 
     private Map<Setting, Entry> entries(Collection<Setting> changed, long revision) {
@@ -182,7 +195,7 @@ final class SettingsEditor {
 
     /** Runs ACL SAVE, which the other members repeat if this is their primary. */
     void saveUsers(Runnable work, Role role) {
-        work.run();
+        settings.suspensions.saving(work);
         if (role == Role.PRIMARY && !settings.document().equals(SettingsDocument.EMPTY)) {
             settings.advance(settings.document().saved());
         }
@@ -190,12 +203,22 @@ final class SettingsEditor {
 
     // ---- seeding
 
-    /** Starts to share all users and shareable directives as this node has them. */
+    /**
+     * Starts to share all users and shareable directives as this node has them.
+     *
+     * @throws CommandException if they do not fit; the caller must then end the sharing
+     */
     void turnOn() {
-        settings.advance(settings.document().detached());
+        SettingsDocument before = settings.document();
+        settings.advance(before.detached());
         settings.share(true);
-        seed(Setting.Kind.DIRECTIVE);
-        seed(Setting.Kind.USER);
+        for (Setting.Kind kind : Setting.Kind.values()) {
+            String refusal = seed(kind);
+            if (refusal != null) {
+                settings.advance(before);
+                throw new CommandException(refusal);
+            }
+        }
     }
 
     /**
@@ -226,17 +249,18 @@ final class SettingsEditor {
                 || !unseeded(kind).isEmpty();
     }
 
-    /** Adds the {@link #unseeded} settings with their live values. Returns false if they do not fit. */
-    boolean seed(Setting.Kind kind) {
+    /** Adds the {@link #unseeded} settings with their live values. Returns the error if they do not fit, otherwise null. */
+    @Nullable
+    String seed(Setting.Kind kind) {
         if (!needsSeed(kind)) {
-            return true;
+            return null;
         }
         SettingsDocument next = settings.document().with(entries(unseeded(kind), 0));
-        if (!advance(kind == Setting.Kind.USER ? next.completed(live.replicationUser()) : next)) {
-            LOG.warn("only changes are shared, because all users exceed max_bytes={}", SharedDocument.MAX_LENGTH);
-            return false;
+        String refusal = advance(kind == Setting.Kind.USER ? next.completed(live.replicationUser()) : next);
+        if (refusal != null) {
+            LOG.warn("cannot share all settings reason=\"{}\"", refusal);
         }
-        return true;
+        return refusal;
     }
 
     /** Records a replication user that only the files define, which the other members would otherwise delete. */
@@ -244,7 +268,7 @@ final class SettingsEditor {
         SettingsDocument document = settings.document();
         Setting user = live.replicationUser();
         if (document.isComplete() && document.covers(user) && document.value(user) == null) {
-            advance(document.with(Map.of()).completed(user));
+            settings.advance(document.with(Map.of()).completed(user));
         }
     }
 
@@ -262,15 +286,19 @@ final class SettingsEditor {
             return List.of();
         }
         if (next.equals(before) && settings.isSharing()) {
+            settings.suspensions.received(List.of());
             return List.of();
         }
-        Map<Setting, String> users = live.values(Setting.Kind.USER);
-        settings.adopt(next, kept);
+        Set<Setting> changed = settings.changedBy(next, kept);
+        Map<Setting, @Nullable String> users = new HashMap<>();
+        changed.stream().filter(Setting::isUser).forEach(user -> users.put(user, live.value(user)));
+        settings.adopt(next, changed);
+        settings.suspensions.received(next.entries().differences(before.entries()));
         if (next.aclSave() != 0
                 && next.aclSave() != before.aclSave()
                 && live.users().haveFile()) {
             try {
-                live.users().save();
+                settings.suspensions.saving(live.users()::save);
             } catch (AclException e) {
                 LOG.warn(
                         "cannot repeat the primary's ACL SAVE; the shared users stay in effect reason=\"{}\"",
@@ -283,22 +311,34 @@ final class SettingsEditor {
                 .toList();
     }
 
-    private boolean advance(SettingsDocument next) {
-        int length = SettingsText.encode(next).length();
-        boolean takesReserve = length > SharedDocument.MAX_LENGTH - RESERVED_BYTES
-                && length > SettingsText.encode(settings.document()).length()
-                && next.entries().entrySet().stream().anyMatch(each -> needsSpace(each.getKey(), each.getValue()));
-        if (length > SharedDocument.MAX_LENGTH || takesReserve) {
-            return false;
+    /** Takes the next revision, or returns why it is too large. A document beyond a limit can still shrink. */
+    private @Nullable String advance(SettingsDocument next) {
+        SettingsDocument now = settings.document();
+        long before = SettingsText.length(now);
+        long length = SettingsText.length(next);
+        boolean mayTakeReserve = length <= before
+                || next.entries().differences(now.entries()).stream()
+                        .noneMatch(setting -> needsSpace(setting, next.entry(setting)));
+        long counted = mayTakeReserve ? length - SettingsLimits.RESERVED_BYTES : length;
+        int users = next.entries().users();
+        String limit = SettingsLimits.exceededBy(users > now.entries().users() ? users : 0, counted);
+        if (limit != null) {
+            return SettingsLimits.EXCEEDED + limit + ". Delete users to free space";
+        }
+        if (before <= SharedDocument.FORMER_MAX_LENGTH
+                && counted > SharedDocument.FORMER_MAX_LENGTH - SettingsLimits.RESERVED_BYTES
+                && !mayBeLarge.getAsBoolean()) {
+            return NEEDS_UPGRADE;
         }
         settings.advance(next);
-        return true;
+        return null;
     }
 
     /** Whether an entry creates a user, or changes one without disabling it. */
     private boolean needsSpace(Setting setting, Entry entry) {
         String before = settings.document().value(setting);
         return setting.isUser()
+                && entry.value() != null
                 && !Objects.equals(before, entry.value())
                 && (before == null || UserRules.isEnabled(entry.value()));
     }

@@ -4,6 +4,7 @@ import io.cairn.server.session.Session;
 import io.cairn.server.settings.Setting;
 import io.cairn.server.settings.SettingChanges;
 import java.util.List;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 
 /**
@@ -22,8 +23,12 @@ public interface SettingsOwner extends SettingChanges {
      */
     List<FileDifference> differences();
 
-    /** Gives shared settings the values in this node's files, and returns how many have changed. */
-    int reset(Session client, Predicate<Setting> selected);
+    /**
+     * Gives shared settings the values in this node's files, and returns how many have changed.
+     *
+     * @param applied receives that number too, even if the command then fails because the change lacks a quorum
+     */
+    int reset(Session client, Predicate<Setting> selected, IntConsumer applied);
 
     /** Runs GROUP CREATE, which seeds the settings of the new group. */
     default void createGroup(Runnable work) {

@@ -25,6 +25,7 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * Replicates the {@link SharedSettings} as the node's {@link SharedDocument}.
  *
  * <p>A primary applies a change, stores it, and holds the reply until the next byte of its WAL is committed. If it cannot
- * store or commit, it replies at once, because the change may be the remedy, and reports the {@link #obstacle} until the
- * change has been replicated. A replica refuses to change a shared user. A directive that is set there lasts until the node
+ * store or commit, it keeps the change, which may be the remedy, and replies at once: with an error if a user has changed,
+ * because a revocation could be undone. It reports the {@link #obstacle} until the change has been replicated. A replica refuses to change a shared user. A directive that is set there lasts until the node
  * restarts or leads, or until the primary changes it.
  *
  * <p>Every member accepts a document, and shares from then on. One that follows a primary without receiving any records
@@ -49,6 +50,8 @@ import org.slf4j.LoggerFactory;
 public final class SettingsReplication implements SettingsOwner, SharedDocument {
     private static final Logger LOG = LoggerFactory.getLogger(SettingsReplication.class);
     private static final long RETRY_MILLIS = 500;
+    private static final String NO_QUORUM = "NOREPLICAS The change of users is in effect on this node, but has not"
+            + " reached a quorum, so a failover can undo it. Repeat the command when the group accepts writes";
 
     final SharedSettings settings;
 
@@ -64,6 +67,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     private final Set<Setting> deferred = new ConcurrentSkipListSet<>(); // changed while this node is a candidate
     private volatile boolean isTooLarge; // whether the changes that have had to wait do not fit
     private long oversizedRevision = -1; // at which the users did not fit into a complete document
+    private boolean wereMembersUpgraded; // at that time
     private volatile long unconfirmedOffset; // whose commit confirms the last change, or 0
     private volatile boolean cannotStore;
 
@@ -92,7 +96,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
             settings.turnOff(settings.document().entry(SHARING).revision());
         }
         detached = new DetachedSettings(settings);
-        editor = new SettingsEditor(settings);
+        editor = new SettingsEditor(settings, members::acceptLargeSettings);
         retries = engine.context().scheduler().task("group-settings", RETRY_MILLIS, this::retry);
         replication.feeds().messages().share(this);
         engine.janitor().scrubber().include(SettingsFile.NAME, this::scrub);
@@ -114,6 +118,15 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     public void close() {
         retries.stop();
         retries.join();
+        compact();
+    }
+
+    private synchronized void compact() {
+        try {
+            settings.compact();
+        } catch (IOException e) {
+            LOG.warn("cannot compact the shared settings, which a downgrade requires reason=\"{}\"", e.toString());
+        }
     }
 
     // ---- commands
@@ -143,7 +156,9 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         } else if (editor.affectedBy(named).isEmpty()) {
             work.run(); // without the monitor, so that a hung disk does not block min-replicas-to-ack
         } else {
-            run(client, () -> detached.change(client, named, work), role -> {
+            boolean changesUsers = editor.affectedBy(named).stream()
+                    .anyMatch(setting -> setting.isUser() && settings.live.isShareable(setting));
+            run(client, changesUsers, () -> detached.change(client, named, work), role -> {
                 List<Setting> affected = editor.affectedBy(named);
                 editor.change(affected, work, role);
                 return affected;
@@ -159,14 +174,19 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
             settings.turnOff(settings.document().nextRevision());
             forgetIfDetached();
         } else if (!settings.isSharing()) {
-            editor.turnOn();
+            try {
+                editor.turnOn();
+            } catch (CommandException e) {
+                settings.share(false);
+                throw e;
+            }
         }
         replicate(client, epoch);
     }
 
     @Override
     public void loadUsers(Session client, Runnable work) {
-        run(client, () -> detached.loadUsers(client, work), editor::loadUsers);
+        run(client, true, () -> detached.loadUsers(client, work), editor::loadUsers);
     }
 
     /** Only ACL SAVE waits for the other members, because they do not repeat a CONFIG REWRITE. */
@@ -175,25 +195,29 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (!settings.isSharing()) {
             detached.save(client, savesUsers, work);
         } else if (savesUsers && settings.live.users().haveFile()) {
-            run(client, work, role -> {
+            run(client, false, work, role -> {
                 editor.saveUsers(work, role);
                 return List.of();
             });
         } else {
-            work.run();
+            settings.suspensions.saving(work);
         }
     }
 
     @Override
-    public synchronized int reset(Session client, Predicate<Setting> selected) {
+    public synchronized int reset(Session client, Predicate<Setting> selected, IntConsumer applied) {
         retry();
         int count;
         if (settings.isSharing()) {
             Epoch epoch = requireLeading("reset shared settings");
             count = editor.reset(selected);
-            replicate(client, epoch);
+            if (!replicate(client, epoch)
+                    && settings.known(Setting.Kind.USER).stream().anyMatch(selected)) {
+                applied.accept(count);
+                throw new CommandException(NO_QUORUM);
+            }
         } else {
-            count = detached.reset(client, selected);
+            count = detached.reset(client, selected, changed -> {});
         }
         if (selected.test(SHARING)
                 && differences().stream().anyMatch(each -> each.setting().equals(SHARING))) {
@@ -201,6 +225,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
             changeSharing(client, () -> settings.configuration.note(GroupDirectives.SHARE_SETTINGS, other));
             count++;
         }
+        applied.accept(count);
         return count;
     }
 
@@ -246,7 +271,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     }
 
     /** Runs a command, or its form {@code withoutSharing}. */
-    private synchronized void run(Session client, Runnable withoutSharing, Work work) {
+    private synchronized void run(Session client, boolean changesUsers, Runnable withoutSharing, Work work) {
         if (!settings.isSharing()) {
             withoutSharing.run();
             return;
@@ -254,23 +279,32 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         retry(); // so that the command follows the changes that have had to wait
         Epoch epoch = leadingEpoch();
         boolean isRetired = client.isClosing();
-        Collection<Setting> changed = work.run(role(epoch));
+        Role role = role(epoch);
+        Collection<Setting> changed = work.run(role);
+        boolean isSafe;
         if (epoch != null) {
-            replicate(client, epoch);
-            return;
+            isSafe = replicate(client, epoch);
+        } else {
+            deferred.addAll(changed);
+            forgetIfReplica();
+            if (isReplica() && isRetired) {
+                client.wire().kill(); // it has sent the command to a primary, so a reply would promise too much
+            }
+            isSafe = role == Role.REPLICA; // there, the command has changed no shared user
         }
-        deferred.addAll(changed);
-        forgetIfReplica();
-        if (isReplica() && isRetired) {
-            client.wire().kill(); // it has sent the command to a primary, so a reply would promise too much
+        if (changesUsers && !isSafe) {
+            throw new CommandException(NO_QUORUM);
         }
     }
 
-    private void replicate(Session client, Epoch epoch) {
+    /** Returns whether the reply waits until no failover can undo the change. */
+    private boolean replicate(Session client, Epoch epoch) {
+        boolean waits = false;
         if (store()) {
             unconfirmedOffset = replication.replicateDocument();
             // At the end of a handover the replicas have left for the successor, which would undo the change.
-            if (canCommit() || replication.feeds().isQuiet()) {
+            waits = canCommit() || replication.feeds().isQuiet();
+            if (waits) {
                 client.dependency().add(committed.ticketAt(unconfirmedOffset), committed);
             } else {
                 LOG.warn("settings were changed without a quorum, so a failover can undo the change");
@@ -279,6 +313,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (!epoch.equals(leadingEpoch()) && !epoch.equals(Epoch.NONE)) {
             client.wire().kill(); // the outcome is unknown, as for a write
         }
+        return waits;
     }
 
     private synchronized boolean retry() {
@@ -298,7 +333,7 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         boolean leads = leads();
         long revision = settings.document().revision();
         if (leads && settings.isSharing()) {
-            isTooLarge = !editor.share(deferred);
+            isTooLarge = editor.share(deferred) != null;
             if (!isTooLarge) {
                 deferred.clear();
             }
@@ -325,12 +360,16 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (editor.needsSeed(Setting.Kind.DIRECTIVE) && members.allShare() && members.haveEqualDirectives()) {
             editor.seed(Setting.Kind.DIRECTIVE);
         }
+        if (wereMembersUpgraded != members.acceptLargeSettings()) {
+            wereMembersUpgraded = !wereMembersUpgraded;
+            oversizedRevision = -1;
+        }
         long revision = settings.document().revision();
         if (revision != oversizedRevision
                 && editor.needsSeed(Setting.Kind.USER)
                 && members.allShare()
                 && members.haveEqualUsers()
-                && !editor.seed(Setting.Kind.USER)) {
+                && editor.seed(Setting.Kind.USER) != null) {
             oversizedRevision = revision;
         }
     }
@@ -431,8 +470,8 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     // ---- replication
 
     @Override
-    public @Nullable String text() {
-        return settings.memberText();
+    public @Nullable Version current() {
+        return settings.forMembers();
     }
 
     @Override
@@ -446,15 +485,16 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
     }
 
     @Override
-    public synchronized void replace(String text, BooleanSupplier isFollowed) throws IOException {
-        if (!isFollowed.getAsBoolean()) {
-            return; // the link logs nothing more either
-        }
+    public synchronized Version replace(String text, @Nullable Version previous, BooleanSupplier isFollowed)
+            throws IOException {
         SettingsDocument next;
         try {
-            next = SettingsText.parse(text).document();
+            next = SettingsText.parseNext(text, previous instanceof SettingsVersion last ? last.document() : null);
         } catch (IllegalArgumentException e) {
             throw new IOException("the primary has sent invalid settings: " + e.getMessage(), e);
+        }
+        if (!isFollowed.getAsBoolean()) {
+            return new SettingsVersion(next); // the link logs nothing more either
         }
         forgetIfReplica();
         List<String> revoked = editor.receive(next, deferred);
@@ -463,5 +503,6 @@ public final class SettingsReplication implements SettingsOwner, SharedDocument 
         if (!store() && !settings.isStored()) {
             throw new IOException("cannot store the shared settings");
         }
+        return new SettingsVersion(next);
     }
 }

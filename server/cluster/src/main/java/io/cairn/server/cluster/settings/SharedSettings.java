@@ -5,6 +5,8 @@ import static io.cairn.server.cluster.settings.SettingsDocument.EMPTY;
 import static io.cairn.server.cluster.settings.SettingsDocument.SHARING;
 
 import io.cairn.server.acl.Users;
+import io.cairn.server.cluster.settings.SettingsEntries.Entry;
+import io.cairn.server.command.CommandException;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directive;
 import io.cairn.server.config.Directives;
@@ -17,18 +19,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's copy of the shared settings. A value in its document is in effect, whatever the node's files say. The only
- * exceptions are the replication user, and the settings that {@code group-rescue} names for one run.
+ * This node's copy of the shared settings. A value in its document is in effect, whatever the node's files say. The
+ * exceptions are the replication user, the settings that {@code group-rescue} names for one run, and the {@link Suspensions}.
  *
  * <p>The node <i>shares</i> if it has a document that is not {@linkplain SettingsDocument#isTurnedOff turned off}. A member
  * of an earlier release has no such record, so it shares only if {@code group-share-settings} is explicitly on.
@@ -43,27 +46,34 @@ import org.slf4j.LoggerFactory;
  */
 public final class SharedSettings {
     private static final Logger LOG = LoggerFactory.getLogger(SharedSettings.class);
-    private static final int MAX_NAMED = 10;
 
     final Configuration configuration;
     final LiveSettings live;
+    final Suspensions suspensions;
 
     /** The settings that this node takes from its files until it changes them as the primary. */
     final Set<Setting> rescued = new ConcurrentSkipListSet<>();
 
     private final SettingsStore store;
+    private final UserFiles userFiles;
+    private final SettingsArchive archive;
     private volatile ConfiguredSettings files; // as they were last read
     private volatile SettingsDocument document;
     private volatile boolean isSharing;
-    private volatile @Nullable String memberText;
+    private volatile @Nullable SettingsVersion forMembers;
     private volatile SettingsDocument published = EMPTY; // as of the last store
-    private volatile @Nullable Archived archived;
+    private volatile boolean isSealed; // whether restored passwords are missing
+    private volatile @Nullable Counted counted;
     private boolean isDirty = true;
+    private boolean isCompact; // a change can still arrive during a shutdown
 
-    private SharedSettings(Configuration configuration, SettingsStore store) {
+    private SharedSettings(Configuration configuration, SettingsStore store, FileLogins logins) {
         this.configuration = configuration;
         this.store = store;
         live = new LiveSettings(configuration);
+        suspensions = new Suspensions(logins, live, this::document, this::isShared, this::currentFiles);
+        userFiles = new UserFiles(configuration);
+        archive = new SettingsArchive();
         files = ConfiguredSettings.of(configuration);
         SettingsFile file = store.stored();
         document = file == null ? EMPTY : file.document();
@@ -82,7 +92,8 @@ public final class SharedSettings {
 
     /** Reads the stored settings and applies their directives. It writes nothing. Returns null if the node needs none. */
     public static @Nullable SharedSettings open(Configuration configuration) throws IOException {
-        Path path = Path.of(configuration.text(Directives.DIR)).toAbsolutePath().resolve(SettingsFile.NAME);
+        Path directory = Path.of(configuration.text(Directives.DIR)).toAbsolutePath();
+        Path path = directory.resolve(SettingsFile.NAME);
         boolean isUsed = Files.exists(path);
         // Release 1.3 left its file behind, so it may have missed any number of changes.
         if (isUsed && !isTurnedOnExplicitly(configuration) && SettingsStore.hasFormat1(path)) {
@@ -90,7 +101,7 @@ public final class SharedSettings {
             isUsed = false;
         }
         return isUsed || configuration.isYes(GroupDirectives.ENABLED)
-                ? new SharedSettings(configuration, new SettingsStore(path, isUsed))
+                ? new SharedSettings(configuration, new SettingsStore(path, isUsed), new FileLogins(directory, isUsed))
                 : null;
     }
 
@@ -117,7 +128,52 @@ public final class SharedSettings {
     public void applyTo(Users users) {
         live.users(users);
         files = files.with(users.initial());
+        unseal();
+        suspensions.compare(files, PasswordSource.isArgument(configuration, Users.DEFAULT));
+        if (hasOwnPassword()) {
+            document =
+                    document.with(Map.of(DEFAULT_USER, new Entry(document.nextRevision(), files.value(DEFAULT_USER))));
+            suspensions.logins.settle(DEFAULT_USER);
+            LOG.info("this server's own password replaces the shared passwords of the default user");
+        }
         apply(known(Setting.Kind.USER));
+        suspensions.enforce();
+        publish();
+    }
+
+    /** Gives the users of a restored archive their passwords, if this node has the password that has sealed them. */
+    private void unseal() {
+        SealedPasswords sealed = store.sealed();
+        SettingsDocument opened = sealed == null ? null : sealed.restoreTo(document, SettingsArchive.secrets(live));
+        if (opened != null) {
+            document = opened;
+            store.forgetSealed();
+        } else if (sealed != null) {
+            isSealed = true;
+            LOG.warn("the restored users have no passwords, because this server lacks the replication password of their"
+                    + " group; restart it with that password as masterauth");
+        }
+    }
+
+    /**
+     * Whether the configured password of {@code default} is meant for this server, and is not an outdated one of its group.
+     * That holds if the configuration cannot open the group's archive, and for a new argument outside a group.
+     */
+    private boolean hasOwnPassword() {
+        String configured = files.value(DEFAULT_USER);
+        String shared = document.value(DEFAULT_USER);
+        if (shared == null
+                || shared.equals(configured)
+                || UserRules.passwords(configured).isEmpty()) {
+            return false;
+        }
+        boolean isLost = isSealed && UserRules.passwords(shared).isEmpty() && UserRules.isEnabled(shared);
+        boolean isNew =
+                !suspensions.logins.isStored() || suspensions.logins.revoked().containsKey(DEFAULT_USER);
+        return isLost
+                || (isNew
+                        && !configuration.isYes(GroupDirectives.ENABLED)
+                        && PasswordSource.isArgument(configuration, Directives.REQUIREPASS));
     }
 
     /**
@@ -150,31 +206,23 @@ public final class SharedSettings {
 
     /** What the other members receive as of the last {@link #store}, or null if they keep what they have. */
     @Nullable
-    String memberText() {
-        return memberText;
+    SettingsVersion forMembers() {
+        return forMembers;
     }
 
     /**
      * The contents of the file that a restore creates, or null. It omits the replication user, whose hash opens the bus.
      * That user is determined here, because a change of {@code masteruser} leaves the document as it is.
+     *
+     * @param isEncrypted whether the archive is. Otherwise the text has {@link SealedPasswords}
      */
-    public @Nullable String archiveText() {
-        SettingsDocument source = published;
+    public @Nullable String archiveText(boolean isEncrypted) {
         Setting user = live.replicationUser();
-        Set<Setting> omitted = isShareable(user) ? Set.of() : Set.of(user);
-        Archived last = archived;
-        if (last == null || !last.source().equals(source) || !last.omitted().equals(omitted)) {
-            last = new Archived(source, omitted, text(source.omitting(omitted).detached()));
-            archived = last;
-        }
-        return last.text();
+        return archive.text(
+                published,
+                isShareable(user) ? Set.of() : Set.of(user),
+                isEncrypted ? null : SettingsArchive.secrets(live));
     }
-
-    /** The last result of {@link #archiveText}, which is polled. */
-    private record Archived(
-            SettingsDocument source,
-            Set<Setting> omitted,
-            @Nullable String text) {}
 
     /**
      * Without sharing, {@code masteruser} may be gone from the configuration, which must not revert {@code default}. Any other
@@ -214,39 +262,52 @@ public final class SharedSettings {
 
     /** The settings that commands have changed. A deleted user is among them while this node's files define it. */
     List<Setting> changed() {
-        SettingsDocument now = document;
-        Set<Setting> changed = new TreeSet<>(now.entries().keySet());
-        changed.removeIf(setting -> now.entry(setting).revision() == 0);
-        files.values().keySet().stream()
-                .filter(setting -> isShared(setting) && now.value(setting) == null)
-                .forEach(changed::add);
-        return List.copyOf(changed);
+        return changedIn(document, files).sorted().toList();
     }
+
+    private Stream<Setting> changedIn(SettingsDocument now, ConfiguredSettings configured) {
+        return Stream.concat(
+                now.entries().settings().filter(setting -> now.entry(setting).revision() > 0),
+                configured.values().keySet().stream()
+                        .filter(setting ->
+                                now.entry(setting).revision() == 0 && now.value(setting) == null && isShared(setting)));
+    }
+
+    /** The size of {@link #changed}. INFO asks for it, so it is counted only once for each revision. */
+    @SuppressWarnings("ReferenceEquality") // a comparison would cost as much as the count
+    long changedCount() {
+        SettingsDocument now = document;
+        ConfiguredSettings configured = files;
+        Counted last = counted;
+        if (last == null || last.document() != now || last.files() != configured) {
+            last = new Counted(now, configured, changedIn(now, configured).count());
+            counted = last;
+        }
+        return last.count();
+    }
+
+    private record Counted(SettingsDocument document, ConfiguredSettings files, long count) {}
 
     /** Adds to INFO where the users and directives come from, and which of them differ from that source. */
     void addTo(InfoSection.Fields fields) {
         fields.add("group_settings_source", isSharing ? "group" : document.hasValues() ? "former_group" : "files");
         if (!live.rejected.isEmpty()) {
-            fields.add("group_settings_rejected", names(live.rejected));
+            fields.add("group_settings_rejected", Setting.names(live.rejected));
         }
         if (!rescued.isEmpty()) {
-            fields.add("group_settings_rescued", names(rescued));
+            fields.add("group_settings_rescued", Setting.names(rescued));
         }
-    }
-
-    /** The first few names, in a form that is safe in INFO, errors and the log. */
-    static String names(Collection<Setting> settings) {
-        return settings.stream()
-                .limit(MAX_NAMED)
-                .map(setting -> setting.name().replaceAll("[^\\w.@-]", "?"))
-                .collect(Collectors.joining(" "));
+        if (isSealed) {
+            fields.add("group_passwords_sealed", 1);
+        }
+        suspensions.addTo(fields);
     }
 
     // ---- the files
 
     /** The settings that the document, the files or the server have. */
     Set<Setting> known() {
-        Set<Setting> all = new TreeSet<>(document.entries().keySet());
+        Set<Setting> all = new TreeSet<>(document.entries().settings().toList());
         all.addAll(files.values().keySet());
         all.addAll(live.userNames());
         return all;
@@ -262,7 +323,20 @@ public final class SharedSettings {
         return files;
     }
 
-    /** Compares the shared settings with the files as they were last read. */
+    /** The files, which are read again only if those with users have changed. While they are invalid, the last valid ones. */
+    ConfiguredSettings currentFiles() {
+        try {
+            return userFiles.haveChanged() ? readFiles() : files;
+        } catch (CommandException e) {
+            LOG.warn("cannot compare the shared users with this node's files reason=\"{}\"", e.getMessage());
+            return files;
+        }
+    }
+
+    /**
+     * Compares the shared settings with the files as they were last read. A member's files need not have the users that
+     * commands have created.
+     */
     public List<FileDifference> differences() {
         List<FileDifference> found = new ArrayList<>();
         for (Setting setting : known()) {
@@ -271,7 +345,11 @@ public final class SharedSettings {
             boolean isCompared = setting.equals(SHARING)
                     ? configured != null && shared != null
                     : document.covers(setting) && isShareable(setting);
-            if (isCompared && !Objects.equals(configured, shared)) {
+            boolean isCreated = isSharing
+                    && configured == null
+                    && document.entry(setting).revision() > 0
+                    && !suspensions.logins.isConfigured(setting);
+            if (isCompared && !isCreated && !Objects.equals(configured, shared)) {
                 FileDifference.Kind kind = configured == null
                         ? FileDifference.Kind.ONLY_IN_GROUP
                         : shared == null ? FileDifference.Kind.ONLY_IN_FILES : FileDifference.Kind.DIFFERENT;
@@ -297,7 +375,7 @@ public final class SharedSettings {
                     "the settings of the group override this node's files; cairn status shows how to save or replace them"
                             + " count={} names=\"{}\"",
                     settings.size(),
-                    names(settings));
+                    Setting.names(settings));
         }
     }
 
@@ -309,18 +387,29 @@ public final class SharedSettings {
         isDirty = true;
     }
 
-    /**
-     * Takes the document of the primary, without applying {@code kept}. A setting that is no longer shared returns to its
-     * value in the files.
-     */
-    void adopt(SettingsDocument next, Set<Setting> kept) {
+    /** The settings whose values {@link #adopt} may change. Only an unusual document requires a look at all of them. */
+    Set<Setting> changedBy(SettingsDocument next, Set<Setting> kept) {
         SettingsDocument before = document;
-        Set<Setting> changed = known();
-        changed.addAll(next.entries().keySet());
+        Set<Setting> changed = next.entries().differences(before.entries());
+        if (!isSharing
+                || before.isComplete() != next.isComplete()
+                || !before.localUsers().equals(next.localUsers())) {
+            changed.addAll(known());
+        }
         changed.removeIf(setting -> kept.contains(setting)
                 || (isSharing
                         && before.covers(setting) == next.covers(setting)
                         && before.entry(setting).equals(next.entry(setting))));
+        return changed;
+    }
+
+    /**
+     * Takes the document of the primary, and applies the settings that {@link #changedBy} has returned. One that is no
+     * longer shared returns to its value in the files.
+     */
+    void adopt(SettingsDocument next, Set<Setting> affected) {
+        SettingsDocument before = document;
+        Set<Setting> changed = new TreeSet<>(affected);
         advance(next);
         share(true);
         apply(changed);
@@ -354,6 +443,7 @@ public final class SharedSettings {
     void forgetValues() {
         advance(document.isTurnedOff() ? EMPTY.turnedOff(document.entry(SHARING).revision()) : EMPTY);
         live.rejected.clear();
+        suspensions.enforce();
     }
 
     // ---- the stored file
@@ -361,10 +451,18 @@ public final class SharedSettings {
     /** Writes and syncs the file if it is outdated. */
     void store() throws IOException {
         if (isDirty) {
-            store.write(document);
+            store.write(document, isSharing && !isCompact);
             publish();
             isDirty = false;
         }
+        suspensions.logins.store(document.hasValues());
+    }
+
+    /** Replaces a journal with a file that the previous release reads. Call it at a shutdown. */
+    void compact() throws IOException {
+        isCompact = true;
+        isDirty = true;
+        store();
     }
 
     /** Whether the file has the document, although possibly in the form of an earlier release. */
@@ -379,17 +477,15 @@ public final class SharedSettings {
      */
     private void publish() {
         long turnedOff = document.entry(SHARING).revision();
-        memberText = text(isSharing ? document : turnedOff > 0 ? EMPTY.turnedOff(turnedOff) : EMPTY);
+        SettingsDocument sent = isSharing ? document : turnedOff > 0 ? EMPTY.turnedOff(turnedOff) : EMPTY;
+        forMembers = sent.equals(EMPTY) ? null : new SettingsVersion(sent);
         published = document;
-    }
-
-    private static @Nullable String text(SettingsDocument source) {
-        return source.equals(EMPTY) ? null : SettingsText.encode(source);
     }
 
     /** Rewrites the file if it is corrupt or missing, and returns whether it was intact. */
     boolean scrub() throws IOException {
-        if (store.verify()) {
+        boolean hasLogins = suspensions.logins.verify();
+        if (store.verify() && hasLogins) {
             return true;
         }
         isDirty = true;

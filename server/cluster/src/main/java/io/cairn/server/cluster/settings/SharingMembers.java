@@ -20,4 +20,7 @@ public interface SharingMembers {
 
     /** Whether all nodes have announced the same directives. */
     boolean haveEqualDirectives();
+
+    /** Whether all nodes have announced a release that accepts settings of the maximum length. */
+    boolean acceptLargeSettings();
 }

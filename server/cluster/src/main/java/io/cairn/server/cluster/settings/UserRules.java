@@ -38,6 +38,19 @@ final class UserRules {
         return words(rules).stream().filter(word -> word.startsWith("#")).toList();
     }
 
+    /** The password hashes without that prefix. */
+    static List<String> hashes(@Nullable String rules) {
+        return passwords(rules).stream().map(word -> word.substring(1)).toList();
+    }
+
+    /** The rules that decide who can log in, or null if nobody can. */
+    static @Nullable String login(@Nullable String rules) {
+        if (!isEnabled(rules)) {
+            return null;
+        }
+        return isOpen(rules) ? "on " + NOPASS : ("on " + String.join(" ", passwords(rules))).strip();
+    }
+
     /** Replaces the passwords, which follow the flags {@code on} and {@code sanitize-payload} or their opposites. */
     static String withPasswords(String rules, List<String> passwords) {
         List<String> words = new ArrayList<>(words(rules));

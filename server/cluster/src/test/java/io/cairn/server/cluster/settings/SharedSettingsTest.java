@@ -2,12 +2,14 @@ package io.cairn.server.cluster.settings;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.StateFile;
 import io.cairn.replication.peer.SharedDocument;
+import io.cairn.server.acl.PasswordHash;
 import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.settings.SettingsEditor.Role;
 import io.cairn.server.command.Command;
@@ -25,6 +27,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,9 +88,9 @@ class SharedSettingsTest {
     }
 
     private SettingsDocument next(Map<Setting, String> values) {
-        Map<Setting, SettingsDocument.Entry> entries = new HashMap<>();
+        Map<Setting, SettingsEntries.Entry> entries = new HashMap<>();
         values.forEach((setting, value) -> entries.put(
-                setting, new SettingsDocument.Entry(settings.document().nextRevision(), value)));
+                setting, new SettingsEntries.Entry(settings.document().nextRevision(), value)));
         return settings.document().with(entries);
     }
 
@@ -149,7 +152,7 @@ class SharedSettingsTest {
         editor().turnOn();
         editor().change(List.of(Setting.directive("hz")), () -> set("hz", "20"), Role.PRIMARY);
         settings.store();
-        assertFalse(settings.archiveText().contains("timeout"));
+        assertFalse(settings.archiveText(true).contains("timeout"));
         start("timeout 2\nappendfsync always");
         assertTimeout("1");
         assertEquals("everysec", configuration.text(configuration.find("appendfsync")));
@@ -164,10 +167,10 @@ class SharedSettingsTest {
         editor().turnOn();
         settings.store();
         String hash = users.find("app").user().hashes().get(0);
-        assertTrue(settings.archiveText().contains(hash));
+        assertTrue(settings.archiveText(true).contains(hash));
         set("masteruser", "app");
-        assertFalse(settings.archiveText().contains(hash));
-        Files.writeString(file(), settings.archiveText());
+        assertFalse(settings.archiveText(true).contains(hash));
+        Files.writeString(file(), settings.archiveText(true));
         restart("--group-enabled", "no");
         assertEquals(List.of(hash), users.find("app").user().hashes());
     }
@@ -183,10 +186,10 @@ class SharedSettingsTest {
         start("group-share-settings yes");
         assertFalse(settings.isSharing());
         assertTimeout("2");
-        assertEquals(SettingsText.encode(SettingsDocument.EMPTY.turnedOff(5)), settings.memberText());
+        assertEquals(SettingsDocument.EMPTY.turnedOff(5), settings.forMembers().document());
         settings.turnOff(0);
         settings.store();
-        assertNull(settings.memberText());
+        assertNull(settings.forMembers());
     }
 
     @Test
@@ -249,7 +252,7 @@ class SharedSettingsTest {
                             .toList());
         }
         for (Setting.Kind kind : Setting.Kind.values()) {
-            assertTrue(editor().share(settings.live.values(kind).keySet()));
+            assertNull(editor().share(settings.live.values(kind).keySet()));
         }
         List<Map<Setting, String>> before =
                 Stream.of(Setting.Kind.values()).map(settings.live::values).toList();
@@ -288,7 +291,7 @@ class SharedSettingsTest {
                 "yes",
                 Setting.directive("requirepass"),
                 "other");
-        receive(next(values).with(Map.of(Setting.directive("seeded-in-future"), new SettingsDocument.Entry(0, "1"))));
+        receive(next(values).with(Map.of(Setting.directive("seeded-in-future"), new SettingsEntries.Entry(0, "1"))));
         receive(Setting.user("default"), null);
         for (int run = 0; run < 2; run++) {
             assertTimeout("5");
@@ -304,7 +307,7 @@ class SharedSettingsTest {
     @Test
     void refusesToGrowBeyondWhatAReplicaAccepts() throws IOException {
         start("");
-        assertFalse(editor().share(List.of(Setting.user("x".repeat(SharedDocument.MAX_LENGTH)))));
+        assertNotNull(editor().share(List.of(Setting.user("x".repeat(SharedDocument.MAX_LENGTH)))));
         assertEquals(SettingsDocument.EMPTY, settings.document());
     }
 
@@ -320,6 +323,176 @@ class SharedSettingsTest {
         assertThrows(CommandException.class, () -> define(List.of(APP), "on" + pattern));
         define(List.of(APP), "off" + pattern);
         define(List.of(APP), null);
+    }
+
+    private static List<Setting> tenants(int from, int to) {
+        return IntStream.range(from, to).mapToObj(i -> Setting.user("t" + i)).toList();
+    }
+
+    @Test
+    void refusesTheUserBeyondTheLimitAlsoInANewGroup() throws IOException {
+        start("");
+        editor().turnOn();
+        define(tenants(0, SettingsLimits.MAX_USERS), "on");
+        assertEquals(
+                "ERR The shared settings would exceed 20000 users. Delete users to free space",
+                assertThrows(CommandException.class, () -> define(List.of(APP), "on"))
+                        .getMessage());
+        assertNull(users.find("app"));
+        define(tenants(0, 1), "on ~changed");
+
+        settings.detach();
+        settings.forgetValues();
+        users.define("app", "on");
+        assertThrows(CommandException.class, editor()::turnOn);
+        assertEquals(SettingsDocument.EMPTY, settings.document());
+    }
+
+    @Test
+    void growsBeyondWhatRelease20AcceptsOnlyWithoutSuchAMember() throws IOException {
+        start("");
+        editor().turnOn();
+        SettingsEditor mixed = new SettingsEditor(settings, () -> false);
+        String large = "on ~" + "x".repeat(SharedDocument.FORMER_MAX_LENGTH);
+        Runnable work = () -> users.define("app", large);
+        assertTrue(assertThrows(CommandException.class, () -> mixed.change(List.of(APP), work, Role.PRIMARY))
+                .getMessage()
+                .contains("need release 3.0 on all members"));
+        editor().change(List.of(APP), work, Role.PRIMARY);
+        // A member that is down has announced no release, but has had these settings.
+        mixed.change(tenants(0, 1), () -> users.define("t0", "on"), Role.PRIMARY);
+        settings.compact();
+        assertTrue(Files.readString(file()).startsWith("cairn-settings 3\n"));
+    }
+
+    @Test
+    void aChangeIsStoredAndSentWithoutTheOtherUsers() throws IOException {
+        start("");
+        editor().turnOn();
+        define(tenants(0, 3_000), "on");
+        settings.store();
+        SettingsDocument before = settings.document();
+        String stored = Files.readString(file());
+        define(tenants(0, 1), null);
+        define(List.of(APP), "on");
+        settings.store();
+        SettingsDocument after = settings.document();
+        String changes = SettingsText.encodeChanges(before, after);
+        assertTrue(changes.length() < 200, changes);
+        assertEquals(stored + SettingsJournal.change(before, after), Files.readString(file()));
+        assertEquals(after, SettingsText.parseNext(changes, SettingsText.parseNext(SettingsText.encode(before), null)));
+        assertThrows(IllegalArgumentException.class, () -> SettingsText.parseNext(changes, after));
+        assertEquals(Set.of(APP, Setting.user("t0")), settings.changedBy(before, Set.of()));
+        assertTrue(settings.scrub());
+
+        restart();
+        assertEquals(after, settings.document());
+        settings.compact();
+        assertEquals(SettingsText.encode(after), Files.readString(file()));
+    }
+
+    @Test
+    void aTornTailOfTheJournalIsNotAppendedTo() throws IOException {
+        start("");
+        editor().turnOn();
+        define(tenants(0, 3_000), "on");
+        settings.store();
+        Files.writeString(file(), "000000", StandardOpenOption.APPEND);
+        restart();
+        define(List.of(APP), "on");
+        settings.store();
+        restart();
+        assertNotNull(users.find("app"));
+    }
+
+    @Test
+    void theJournalDropsOnlyATornChangeAndDetectsEveryFlippedBit() throws IOException {
+        start("");
+        SettingsDocument first = next(Map.of(APP, "on"));
+        SettingsDocument second = first.with(Map.of(APP, new SettingsEntries.Entry(2, "off")));
+        String start = SettingsJournal.start(first);
+        String intact = start + SettingsJournal.change(first, second);
+        assertEquals(second, SettingsJournal.parse(intact));
+        for (int length = start.length(); length < intact.length(); length++) {
+            String torn = intact.substring(0, length);
+            assertEquals(first, SettingsJournal.parse(torn));
+            assertEquals(first, SettingsJournal.parse(torn + "\0".repeat(intact.length() - length)));
+        }
+        for (int bit = 8 * (SettingsJournal.FORMAT_3.length() + 1); bit < 8 * intact.length(); bit++) {
+            char[] flipped = intact.toCharArray();
+            flipped[bit / 8] ^= (char) (1 << bit % 8);
+            assertThrows(IllegalArgumentException.class, () -> SettingsJournal.parse(new String(flipped)));
+        }
+    }
+
+    private boolean admits(String user, String password) {
+        return users.login(user.getBytes(StandardCharsets.UTF_8), password.getBytes(StandardCharsets.UTF_8)) != null;
+    }
+
+    /** Leaves the directory as a restore from an unencrypted archive does, which must not reveal the password "secret". */
+    private void restoreSealed() throws IOException {
+        editor().turnOn();
+        settings.store();
+        String text = settings.archiveText(false);
+        assertFalse(text.contains(PasswordHash.of("secret".getBytes(StandardCharsets.UTF_8))), text);
+        Files.writeString(file(), text);
+        Files.delete(directory.resolve(FileLogins.NAME));
+    }
+
+    @Test
+    void sealedPasswordsWaitForTheReplicationPassword() throws IOException {
+        start("masteruser repl\nmasterauth right\nrequirepass secret\nuser app on >secret\nuser changed on >secret");
+        restoreSealed();
+        start("requirepass own\nuser app on >outdated");
+        assertFalse(admits("app", "secret") || admits("app", "outdated") || admits("default", "secret"));
+        assertTrue(admits("default", "own"));
+        define(List.of(Setting.user("changed")), "on");
+        settings.store();
+
+        start("masterauth right\nmasteruser repl\nuser app on >outdated");
+        assertTrue(admits("app", "secret"));
+        assertFalse(admits("changed", "secret") || admits("default", "secret"));
+        assertFalse(Files.exists(directory.resolve("group-settings.sealed")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "user default on >other ~* +@all"})
+    void passwordsAreRestoredWithoutMasterauth(String line) throws IOException {
+        start(line + "\nuser app on >secret");
+        restoreSealed();
+        start(line);
+        assertTrue(admits("app", "secret"));
+    }
+
+    @Test
+    void aClosedNodeWithoutAnySecretArchivesNoRecoverablePassword() throws IOException {
+        start("user default off\nuser app on >secret");
+        restoreSealed();
+        start("");
+        assertFalse(admits("app", "secret"));
+    }
+
+    @Test
+    void aCorruptRecordOfTheLoginsIsRefusedAndAScrubRepairsIt() throws IOException {
+        start("user app on >secret");
+        editor().turnOn();
+        settings.store();
+        SharedSettings running = settings;
+        Files.writeString(directory.resolve(FileLogins.NAME), "x", StandardOpenOption.APPEND);
+        assertTrue(assertThrows(IOException.class, this::restart).getMessage().contains("group-logins is corrupt"));
+        assertFalse(running.scrub());
+        restart();
+    }
+
+    @Test
+    void addingAPasswordToTheFilesClosesAnOpenDefaultUser() throws IOException {
+        String common = "masteruser repl\nuser repl on >secret +@all\n";
+        start(common);
+        editor().turnOn();
+        settings.store();
+        start(common + "requirepass added");
+        assertFalse(users.first().isOpen() || admits("default", "anything"));
+        assertTrue(admits("default", "added"));
     }
 
     @Test
@@ -415,10 +588,10 @@ class SharedSettingsTest {
     void anInterruptedWriteLeavesTheFormerSettings() throws IOException {
         start("");
         receive(TIMEOUT, "2");
-        String stored = settings.memberText();
+        SettingsVersion stored = settings.forMembers();
         Path temporary = Files.createDirectory(directory.resolve(SettingsFile.NAME + ".tmp"));
         assertThrows(IOException.class, () -> receive(TIMEOUT, "3"));
-        assertEquals(stored, settings.memberText());
+        assertEquals(stored, settings.forMembers());
         Files.delete(temporary);
         Files.writeString(temporary, "cairn-sett");
         restart();
@@ -429,7 +602,7 @@ class SharedSettingsTest {
     @Test
     void refusesALaterFormat() throws IOException {
         start("");
-        Files.writeString(file(), StateFile.withChecksum("cairn-settings 3\n"));
+        Files.writeString(file(), StateFile.withChecksum("cairn-settings 9\n"));
         assertTrue(assertThrows(IOException.class, this::restart).getMessage().contains("use the version"));
     }
 

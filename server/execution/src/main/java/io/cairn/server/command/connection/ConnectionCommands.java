@@ -109,7 +109,10 @@ public final class ConnectionCommands {
             throw CommandException.syntax();
         }
         User first = users.first().user();
-        if (call.count() == 2 && first != null && first.isOpen()) {
+        if (call.count() == 2
+                && first != null
+                && first.isOpen()
+                && !users.first().isSuspended()) {
             throw new CommandException("ERR AUTH <password> called without any password configured for the default"
                     + " user. Are you sure your configuration is correct?");
         }
@@ -119,8 +122,9 @@ public final class ConnectionCommands {
     }
 
     private void authenticate(Call call, byte[] user, byte[] password) {
-        if (users.isSuspended(new String(user, StandardCharsets.UTF_8))) {
-            throw new CommandException(Users.SUSPENDED);
+        String refusal = users.refusal(new String(user, StandardCharsets.UTF_8));
+        if (refusal != null) {
+            throw new CommandException(refusal);
         }
         Account account = users.login(user, password);
         if (account == null) {

@@ -193,7 +193,7 @@ class BusGateIT {
     void theRequestForALoginHasNoDigestOfTheUsers() {
         MemberNote empty = MemberNote.EMPTY;
         MemberNote note = new MemberNote(
-                0, 12_345, empty.standing(), empty.promotionReason(), empty.readState(), empty.settings(), 0);
+                0, 12_345, empty.standing(), empty.promotionReason(), empty.readState(), empty.settings(), 0, 0);
         End connector = new End(Side.CONNECTOR, LOCAL, "requirepass secret");
         connector.gate.send(BusMessage.Type.MEET, note.addTo(meet(STRANGER)));
         ByteBuf request = connector.channel.readOutbound();

@@ -9,6 +9,9 @@ interface Deployment {
     /** Starts a node, as part of a group or as a single server. */
     void start(Machine machine, boolean isInGroup) throws IOException;
 
+    /** Starts a single server with a password of its own as an argument. */
+    void startWithPassword(Machine machine, String password) throws IOException;
+
     void stop(Machine machine) throws IOException;
 
     /** Creates a group of the running nodes, or adds the new ones. */
@@ -16,6 +19,9 @@ interface Deployment {
 
     /** Removes a node that is down. */
     void remove(Machine machine) throws IOException;
+
+    /** Removes a running replica, and returns whether it admits a login when it is started again. */
+    boolean admitsAfterRemoval(Machine machine, String user, String password) throws IOException;
 
     void handOver(Machine successor) throws IOException;
 
@@ -42,6 +48,9 @@ interface Deployment {
 
     /** Restores the last backup into the empty directory of a node. */
     void restore(Machine machine) throws IOException;
+
+    /** Like {@link #restore}, for a node that is to join the running group. */
+    void restoreAsReplica(Machine machine) throws IOException;
 
     /** Runs a command that must succeed. */
     default void run(Machine machine, String command) throws IOException {

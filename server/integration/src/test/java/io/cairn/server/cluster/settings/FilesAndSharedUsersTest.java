@@ -2,6 +2,7 @@ package io.cairn.server.cluster.settings;
 
 import static io.cairn.server.cluster.settings.Machine.INITIAL;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -13,6 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shows each consequence of the rule that only commands change a shared user on a simulated group. */
 class FilesAndSharedUsersTest {
@@ -69,7 +73,7 @@ class FilesAndSharedUsersTest {
         group.restart(second);
         group.handOver(second);
         assertEquals(0, admitting("reports", "secret") + admitting("app", "edited"));
-        assertEquals(3, admitting("former", INITIAL));
+        assertEquals(2, admitting("former", INITIAL));
         assertEquals("[timeout, 0]", group.reply(second, "CONFIG GET timeout"));
         assertEquals(
                 "[[directive, timeout, different, CONFIG REWRITE], [user, app, different, ACL SAVE],"
@@ -144,7 +148,7 @@ class FilesAndSharedUsersTest {
         first.editDirective("requirepass", "edited");
         group.restart(first);
         run("ACL LOAD");
-        assertEquals(3, admitting("default", INITIAL));
+        assertEquals(2, admitting("default", INITIAL) + admitting("default", "edited"));
         assertEquals("[[user, default, different, ACL SAVE]]", differences(first));
         run("GROUP RESET-SETTINGS USER default");
         assertEquals(3, admitting("default", "edited") + admitting("default", INITIAL));
@@ -244,5 +248,127 @@ class FilesAndSharedUsersTest {
         assertTrue(differences(second).contains("files are invalid"));
         run("ACL DELUSER former", "ACL SAVE");
         assertEquals("[]", differences(second));
+    }
+
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = {"off >initial ~* +@all", "on >edited ~* +@all"})
+    void anEditSuspendsAUserOnItsNodeUntilACommandDecides(String rules) throws IOException {
+        second.editRules("app", rules);
+        for (String command : List.of("ACL SETUSER former -ping", "ACL SAVE", "ACL LOAD")) {
+            group.restart(second);
+            run(command);
+            assertFalse(group.admits(second, "app", INITIAL), command);
+            assertEquals(2, admitting("app", INITIAL) + admitting("app", "edited"));
+        }
+        group.stop(second);
+        run("ACL SETUSER app on");
+        for (int start = 0; start < 2; start++) {
+            group.start(second, true);
+            group.settle();
+            assertEquals(3, admitting("app", INITIAL));
+            group.stop(second);
+        }
+    }
+
+    @Test
+    void aPasswordThatTheEditKeepsStillWorks() throws IOException {
+        second.editRules("app", "on >initial >next ~* +@all");
+        group.restart(second);
+        assertEquals(3, admitting("app", INITIAL) + admitting("app", "next"));
+        run("ACL SETUSER app >next");
+        second.editUser("app", "next");
+        group.restart(second);
+        assertEquals(List.of(2L, 3L), List.of(admitting("app", INITIAL), admitting("app", "next")));
+    }
+
+    @Test
+    void aChangeThatAMemberHasMissedDoesNotDecideOnItsEdit() throws IOException {
+        group.stop(second);
+        run("ACL SETUSER app -ping");
+        second.editUser("app", null);
+        group.start(second, true);
+        group.settle();
+        assertEquals(2, admitting("app", INITIAL));
+    }
+
+    @Test
+    void aCommandDecidesOnAnEditThatNoRestartHasRead() throws IOException {
+        second.editUser("app", null);
+        run("ACL SETUSER app resetpass >kept");
+        group.restart(second);
+        assertEquals(3, admitting("app", "kept"));
+    }
+
+    @Test
+    void anEditOfASavedFileSuspendsOnlyTheEditedUsers() throws IOException {
+        run("ACL SETUSER one on >a", "ACL SETUSER two on >a", "ACL SAVE", "ACL SETUSER two resetpass >b");
+        second.editUser("one", "edited");
+        second.editUser("app", null);
+        group.restart(second);
+        assertEquals(
+                List.of(2L, 3L, 2L, 3L),
+                List.of(
+                        admitting("one", "a"),
+                        admitting("two", "b"),
+                        admitting("app", INITIAL),
+                        admitting("former", INITIAL)));
+    }
+
+    @Test
+    void anUnchangedTemplateSuspendsNobodyAndCreatedUsersAreNotReported() throws IOException {
+        String template = second.userText();
+        run("ACL SETUSER tenant on >a", "CONFIG SET requirepass one");
+        assertFalse(differences(second).contains("tenant"));
+        run("ACL SAVE");
+        group.run(second, "CONFIG REWRITE");
+        run("ACL SETUSER app resetpass >b", "CONFIG SET requirepass two", "ACL SAVE");
+        Files.writeString(second.userFile(), template);
+        group.restart(second);
+        assertEquals(9, admitting("tenant", "a") + admitting("app", "b") + admitting("default", "two"));
+        assertFalse(differences(second).contains("tenant"));
+    }
+
+    /** Release 2.0 has no record of the logins, so its saved file must not pass for the operator's. */
+    @Test
+    void aTemplateSuspendsNobodyAfterAnUpgradeWithASavedFile() throws IOException {
+        String template = second.userText();
+        run("ACL SETUSER tenant on >a", "ACL SETUSER app resetpass >b", "ACL SAVE");
+        Files.delete(second.data().resolve(FileLogins.NAME));
+        group.restart(second);
+        Files.writeString(second.userFile(), template);
+        group.restart(second);
+        assertEquals(6, admitting("tenant", "a") + admitting("app", "b"));
+    }
+
+    @Test
+    void theLastAdministratorIsSparedUntilThereIsAnother() throws IOException {
+        run("ACL SETUSER default -@all", "ACL DELUSER former");
+        for (Machine machine : all) {
+            machine.editRules("replica", "on >initial");
+            group.restart(machine);
+        }
+        second.editUser("admin", null);
+        second.editUser("app", "edited");
+        group.restart(second);
+        assertEquals(List.of(2L, 3L), List.of(admitting("admin", "admin"), admitting("app", INITIAL)));
+        run("ACL SETUSER successor on >secret +@all");
+        assertEquals(2, admitting("app", INITIAL));
+    }
+
+    /** The chart passes the password of {@code default} as an argument, and its hook logs in after the restarts. */
+    @Test
+    void aDefaultUserFromTheArgumentsIsSpared() throws IOException {
+        group.stop(second);
+        group.startWith(second, true, "--requirepass", "edited");
+        assertEquals(3, admitting("default", INITIAL) + admitting("default", "edited"));
+    }
+
+    @Test
+    void anOutdatedArgumentStaysRevokedOnAFormerMember() throws IOException {
+        run("CONFIG SET requirepass fresh");
+        group.stop(second);
+        group.startWithPassword(second, INITIAL);
+        assertEquals(3, admitting("default", "fresh") + admitting("default", INITIAL));
     }
 }

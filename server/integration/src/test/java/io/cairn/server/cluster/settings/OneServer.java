@@ -58,6 +58,11 @@ final class OneServer {
 
     /** Compares a node with the model. It tries every login that has ever been valid or in a file. */
     void check(Deployment group, Machine node) throws IOException {
+        checkLogins(group, node);
+        checkData(group, node);
+    }
+
+    void checkLogins(Deployment group, Machine node) throws IOException {
         for (List<String> login : issued) {
             assertEquals(
                     login.get(1).equals(users.get(login.get(0))),
@@ -65,6 +70,9 @@ final class OneServer {
                     "whether " + node + " admits " + login);
         }
         assertFalse(group.admits(node, "default", "anything"), node + " is open");
+    }
+
+    private void checkData(Deployment group, Machine node) throws IOException {
         assertEquals(
                 List.of(Machine.DIRECTIVE, directive).toString(),
                 group.reply(node, "CONFIG GET " + Machine.DIRECTIVE),

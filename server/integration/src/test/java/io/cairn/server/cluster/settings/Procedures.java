@@ -70,10 +70,15 @@ final class Procedures {
         if (setup.shares()) {
             operations.put("miss changes", this::missChanges);
             operations.put("change a replica", this::changeAReplica);
+            operations.put("revoke in the files", this::revokeInTheFiles);
+            operations.put("deploy unchanged files", this::deployUnchangedFiles);
+            operations.put("start a replica from a backup", this::startFromABackup);
         }
         if (setup.shares() && setup.hasMasteruser()) {
             changes.put("change the shared password", this::changeSharedPassword);
+            operations.put("start a copy with its own password", this::startACopy);
         }
+        operations.put("start a removed node", this::startARemovedNode);
         if (hasAclFile) {
             operations.put("load files without default", this::loadWithoutDefault);
         }
@@ -108,22 +113,31 @@ final class Procedures {
         }
     }
 
-    /** A node reports exactly those of the model's settings that differ in its files. */
+    /**
+     * A node reports exactly those of the model's settings that differ in its files. Whether it reports a user that they lack
+     * depends on who has created it, which {@link #revokeInTheFiles} and {@link #deployUnchangedFiles} check.
+     */
     private void checkDifferences(Machine machine) throws IOException {
+        Set<String> reported = reportedDifferences(machine);
         Set<String> expected = new TreeSet<>();
         if (setup.shares()) {
-            expected.addAll(model.differingUsers(machine.passwordHashes()));
+            Map<String, String> defined = machine.passwordHashes();
+            expected.addAll(model.differingUsers(defined));
+            expected.removeIf(user -> !defined.containsKey(user) && !reported.contains(user));
             if (!machine.hasDirective(model.directive)) {
                 expected.add(Machine.DIRECTIVE);
             }
         }
-        Set<String> reported = Pattern.compile("\\[(?:user|directive), ([^,]+),")
+        assertEquals(expected, reported, "the differences on " + machine);
+    }
+
+    private Set<String> reportedDifferences(Machine machine) throws IOException {
+        return Pattern.compile("\\[(?:user|directive), ([^,]+),")
                 .matcher(group.reply(machine, "GROUP SOURCES"))
                 .results()
                 .map(found -> found.group(1))
                 .filter(name -> !name.equals("default"))
                 .collect(Collectors.toSet());
-        assertEquals(expected, reported, "the differences on " + machine);
     }
 
     private void requireSavedUsers(Machine machine) throws IOException {
@@ -281,8 +295,12 @@ final class Procedures {
         group.settle();
         Machine primary = group.primary();
         String user = pick(USERS);
-        String password = primary.defines(user) && random.nextBoolean() ? null : "p" + next();
-        for (Machine machine : setup.shares() ? pick(List.of(machines, List.of(primary))) : machines) {
+        boolean exists = primary.defines(user) && model.users.containsKey(user);
+        String password = exists && random.nextBoolean() ? null : "p" + next();
+        // A member that is down cannot know that the command has followed the edit, and may suspend the user.
+        List<Machine> running =
+                machines.stream().filter(machine -> !machine.equals(absent)).toList();
+        for (Machine machine : setup.shares() ? pick(List.of(running, List.of(primary))) : machines) {
             machine.editUser(user, password);
         }
         model.mention(user, password);
@@ -339,9 +357,12 @@ final class Procedures {
         }
     }
 
-    /** With shared settings the edit has no effect, until the operator follows either advice of {@code cairn status}. */
+    /** With shared settings the edit grants nothing, until the operator follows either advice of {@code cairn status}. */
     private void editAndRestart() throws IOException {
         String user = pick(USERS);
+        if (setup.shares()) {
+            setUser(user, null); // the edit would suspend it
+        }
         String password = random.nextBoolean() ? null : "p" + next();
         String directive = "" + next();
         model.mention(user, password);
@@ -382,6 +403,93 @@ final class Procedures {
             }
         }
         return choice.equals("apply");
+    }
+
+    /** Each node refuses the login from its next start until a command decides, whatever is saved meanwhile. */
+    private void revokeInTheFiles() throws IOException {
+        String user = pick(USERS);
+        String old = "p" + next();
+        for (Machine machine : machines) {
+            machine.editUser(user, old);
+        }
+        setUser(user, old);
+        group.settle();
+        String edited = pick(List.of("remove", "p" + next()));
+        String password = edited.equals("remove") ? null : edited;
+        model.mention(user, password);
+        for (Machine machine : machines) {
+            machine.editUser(user, password);
+        }
+        Machine restarted = pick(replicas());
+        group.restart(restarted);
+        assertTrue(reportedDifferences(restarted).contains(user));
+        boolean applies = random.nextBoolean();
+        if (!applies && random.nextBoolean()) {
+            save();
+            group.run(restarted, "CONFIG REWRITE");
+            group.restart(restarted);
+        }
+        if (random.nextBoolean()) {
+            group.handOver(restarted);
+        }
+        for (Machine machine : machines) {
+            assertEquals(!machine.equals(restarted), group.admits(machine, user, old), "the old login on " + machine);
+            assertFalse(group.admits(machine, user, edited), "the new login on " + machine);
+        }
+        change(applies ? "GROUP RESET-SETTINGS USER " + user : "ACL SETUSER " + user + " on");
+        model.set(user, applies ? password : old);
+        group.settle();
+        restart();
+    }
+
+    /** Configuration management replaces a saved file with its template, which lacks what commands have done since. */
+    private void deployUnchangedFiles() throws IOException {
+        Machine machine = pick(replicas());
+        group.stop(machine);
+        String template = install(machine).userText();
+        join(machine);
+        setUser("tenant", "p" + next());
+        setUser(pick(USERS), "p" + next());
+        save();
+        group.settle();
+        group.run(machine, "CONFIG REWRITE");
+        Files.writeString(machine.userFile(), template);
+        group.restart(machine);
+        model.checkLogins(group, machine);
+        assertFalse(reportedDifferences(machine).contains("tenant"));
+    }
+
+    /** The new node has the outdated files with which the group was set up. */
+    private void startFromABackup() throws IOException {
+        Machine lost = pick(replicas());
+        group.backUp(group.primary());
+        group.stop(lost);
+        group.restoreAsReplica(install(lost));
+        group.start(lost, true);
+        model.checkLogins(group, lost);
+        group.createGroup();
+    }
+
+    private void startACopy() throws IOException {
+        Machine copy = install(new Machine(home.resolve("copy" + next()), setup));
+        group.backUp(pick(machines));
+        group.restore(copy);
+        String production = model.users.get("default");
+        for (String own : List.of("p" + next(), "p" + next())) {
+            group.startWithPassword(copy, own);
+            model.set("default", own);
+            model.checkLogins(group, copy);
+            group.stop(copy);
+        }
+        model.set("default", production);
+    }
+
+    private void startARemovedNode() throws IOException {
+        Machine leaving = pick(replicas());
+        join(addMachine());
+        String user = setup.replicationUser();
+        assertFalse(group.admitsAfterRemoval(leaving, user, model.users.get(user)));
+        machines.remove(leaving);
     }
 
     /** Only a command that changes nothing succeeds there. */

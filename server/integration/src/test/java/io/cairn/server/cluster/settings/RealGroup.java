@@ -6,6 +6,7 @@ import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -53,8 +54,7 @@ final class RealGroup implements Deployment {
                 Stream.of("-h", "127.0.0.1", "-p", "" + node(server).port())));
     }
 
-    @Override
-    public void start(Machine machine, boolean isInGroup) throws IOException {
+    private Node prepare(Machine machine) throws IOException {
         if (!nodes.containsKey(machine)) {
             // As in the manual, min-replicas-to-ack is left to its default.
             String[] patient = Stream.of(Presets.patient(1)).skip(2).toArray(String[]::new);
@@ -67,7 +67,17 @@ final class RealGroup implements Deployment {
             node.directory(machine.data()).withFile(machine.configFile()).logInAs(Machine.ADMIN, Machine.ADMIN);
             nodes.put(machine, node);
         }
-        Node node = node(machine).program(program);
+        return node(machine).program(program);
+    }
+
+    @Override
+    public void startWithPassword(Machine machine, String password) throws IOException {
+        prepare(machine).start("--group-enabled", "no", "--group-share-settings", "no", "--requirepass", password);
+    }
+
+    @Override
+    public void start(Machine machine, boolean isInGroup) throws IOException {
+        Node node = prepare(machine);
         if (isInGroup) {
             node.start();
         } else {
@@ -92,6 +102,21 @@ final class RealGroup implements Deployment {
     @Override
     public void remove(Machine machine) throws IOException {
         tool(primary(), "group", "remove", node(machine));
+    }
+
+    @Override
+    public boolean admitsAfterRemoval(Machine machine, String user, String password) throws IOException {
+        Node node = node(machine);
+        node.text("GROUP", "LEAVE"); // in place of the tool, whose SHUTDOWN cannot end a server in this process
+        node.stop();
+        remove(machine);
+        node.revive();
+        Await.await("the removed node answers", () -> node.ask("PING").contains("removed from its group"));
+        try (RespClient client = new RespClient(node.port())) {
+            return "OK".equals(String.valueOf(client.call("AUTH", user, password)));
+        } finally {
+            node.kill();
+        }
     }
 
     @Override
@@ -163,5 +188,11 @@ final class RealGroup implements Deployment {
     @Override
     public void restore(Machine machine) {
         CommandRun.of("backup", "restore", backup, machine.data()).exited(0);
+    }
+
+    @Override
+    public void restoreAsReplica(Machine machine) {
+        CommandRun.of("backup", "restore", backup, machine.data(), "--as-replica")
+                .exited(0);
     }
 }

@@ -45,6 +45,11 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
         startWith(machine, isInGroup);
     }
 
+    @Override
+    public void startWithPassword(Machine machine, String password) throws IOException {
+        startWith(machine, false, "--requirepass", password);
+    }
+
     void startWith(Machine machine, boolean isInGroup, String... options) throws IOException {
         SimulatedMember member = new SimulatedMember(machine, isInGroup, isInGroup && hasJoined(machine), options);
         assertNull(running.put(machine, member));
@@ -78,6 +83,13 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
     @Override
     public void remove(Machine machine) {
         assertFalse(running.containsKey(machine));
+    }
+
+    /** The simulation has no bus, and therefore no record of a removal. */
+    @Override
+    public boolean admitsAfterRemoval(Machine machine, String user, String password) {
+        stop(machine);
+        return false;
     }
 
     @Override
@@ -158,14 +170,19 @@ final class SimulatedGroup implements Deployment, AutoCloseable {
 
     @Override
     public void backUp(Machine machine) throws IOException {
-        archivedSettings = running.get(machine).settings.archiveText();
+        archivedSettings = running.get(machine).settings.archiveText(true);
         archivedKeys = keys(machine);
     }
 
     @Override
     public void restore(Machine machine) throws IOException {
-        Files.createDirectories(machine.data());
+        restoreAsReplica(machine);
         new RestoreMark(machine.data()).create();
+    }
+
+    @Override
+    public void restoreAsReplica(Machine machine) throws IOException {
+        Files.createDirectories(machine.data());
         if (archivedSettings != null) {
             Files.writeString(machine.settingsFile(), archivedSettings);
         }

@@ -74,10 +74,10 @@ final class SimulatedMember implements AutoCloseable {
         SettingsEditor editor = new SettingsEditor(settings);
         if (settings.isSharing()) {
             editor.keepReplicationUser();
-            assertTrue(!haveEqualUsers || editor.seed(Setting.Kind.USER));
+            assertTrue(!haveEqualUsers || editor.seed(Setting.Kind.USER) == null);
         }
         settings.store();
-        return settings.memberText();
+        return settings.forMembers() == null ? null : settings.forMembers().text();
     }
 
     void receive(String text) throws IOException {
@@ -111,10 +111,13 @@ final class SimulatedMember implements AutoCloseable {
             case "ACL LOAD" -> run(editor -> editor.loadUsers(role), () -> alone.loadUsers(CLIENT, users::load));
             case "ACL SAVE" ->
                 run(editor -> editor.saveUsers(users::save, role), () -> alone.save(CLIENT, true, users::save));
-            case "CONFIG REWRITE" -> run(editor -> rewrite.run(), () -> alone.save(CLIENT, false, rewrite));
+            case "CONFIG REWRITE" ->
+                run(editor -> settings.suspensions.saving(rewrite), () -> alone.save(CLIENT, false, rewrite));
             case "GROUP RESET-SETTINGS" -> {
                 Setting setting = new Setting(Setting.Kind.valueOf(name), words.get(3));
-                run(editor -> editor.reset(setting::equals), () -> detached.reset(CLIENT, setting::equals));
+                run(
+                        editor -> editor.reset(setting::equals),
+                        () -> detached.reset(CLIENT, setting::equals, changed -> {}));
             }
             case "GROUP SOURCES" -> {
                 return detached.differences().stream()
