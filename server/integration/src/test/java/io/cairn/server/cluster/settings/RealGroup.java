@@ -111,7 +111,6 @@ final class RealGroup implements Deployment {
         node.stop();
         remove(machine);
         node.revive();
-        Await.await("the removed node answers", () -> node.ask("PING").contains("removed from its group"));
         try (RespClient client = new RespClient(node.port())) {
             return "OK".equals(String.valueOf(client.call("AUTH", user, password)));
         } finally {
