@@ -113,6 +113,8 @@ sentinel:
     limits: {memory: 128Mi}
 
 monitoring:
+  # The namespaces whose pods may read the metrics and the status page, such as that of Prometheus.
+  namespaces: []
   # These need the custom resources of the Prometheus Operator.
   serviceMonitor: false
   # The rules cover all releases, so enable them in only one.
@@ -127,7 +129,8 @@ ports:
   bus: 16379
   metrics: 9121
   sentinel: 26379
-# Admits only the release's own pods to the cluster bus, which has no login without auth or tls.
+# Admits only monitoring.namespaces to the metrics port, and only the release's own pods to the cluster bus, which has
+# no login without auth or tls. It also closes any port that config adds.
 networkPolicy: true
 clusterDomain: cluster.local
 

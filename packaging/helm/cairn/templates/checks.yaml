@@ -16,6 +16,9 @@
 {{- if and (ne $replicationUser "none") (regexMatch "(?im)^\\s*aclfile\\s" (toString .Values.config)) }}
 {{- fail "auth.replicationUser cannot be combined with an aclfile" }}
 {{- end }}
+{{- if and .Values.monitoring.serviceMonitor .Values.networkPolicy (not .Values.monitoring.namespaces) }}
+{{- fail "monitoring.serviceMonitor needs the namespace of Prometheus in monitoring.namespaces, because the NetworkPolicy closes the metrics port" }}
+{{- end }}
 {{- if and .Values.tls.metrics (or (not .Values.tls.secretName) .Values.tls.authClients) }}
 {{- fail "tls.metrics needs tls.secretName, and cannot be combined with tls.authClients, because the kubelet's probes have no certificate" }}
 {{- end }}

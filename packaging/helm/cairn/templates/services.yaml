@@ -28,7 +28,7 @@ spec:
     {{- else }}
     - {name: client, port: {{ ternary .Values.ports.sentinel .Values.ports.client (eq $entry "sentinel") }}}
     {{- end }}
-{{- if and .Values.networkPolicy (include "cairn.hasBus" .) }}
+{{- if .Values.networkPolicy }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -41,14 +41,24 @@ spec:
   ingress:
     - ports:
         - port: {{ .Values.ports.client }}
-        - port: {{ .Values.ports.metrics }}
         {{- if eq .Values.mode "group" }}
         - port: {{ .Values.ports.primary }}
         {{- end }}
+    {{- /* A rule without sources would admit everybody. The kubelet's probes need no rule. */}}
+    {{- with .Values.monitoring.namespaces }}
+    - ports:
+        - port: {{ $.Values.ports.metrics }}
+      from:
+        - namespaceSelector:
+            matchExpressions:
+              - {key: kubernetes.io/metadata.name, operator: In, values: {{ toJson . }}}
+    {{- end }}
+    {{- if include "cairn.hasBus" . }}
     - ports:
         - port: {{ .Values.ports.bus }}
       from:
         - podSelector:
             matchLabels:
               {{- include "cairn.selector" (list . "node") | nindent 14 }}
+    {{- end }}
 {{- end }}

@@ -84,6 +84,7 @@ class ChartIT {
                     "backup.url=" + s3.url("db"),
                     "backup.secretName=s3",
                     "backup.keySecretName=key");
+            assertEquals(List.of(), metricsRules(release));
             try (Application writer = new Application(release, SocketFactory.getDefault(), PASSWORD)) {
                 upgrade(release, writer);
                 restartAll(release, writer);
@@ -493,12 +494,15 @@ class ChartIT {
             refuses(release, "use tls.metrics", "auth.enabled=false", "config=tls-metrics yes");
             refuses(release, "use javaOptions", "auth.enabled=false", "extraEnv[0].name=CAIRN_JAVA_OPTS");
 
+            refuses(release, "monitoring.namespaces", "auth.enabled=false", "monitoring.serviceMonitor=true");
+
             Program helm = release.attempt(
                     "auth.enabled=false",
                     "shards=3",
                     "nodesPerShard=5",
                     "antiAffinity=preferred",
                     "monitoring.serviceMonitor=true",
+                    "monitoring.namespaces[0]=prometheus",
                     "monitoring.alertRules=true",
                     "monitoring.labels.release=prometheus",
                     "nodeSelector.disk=ssd",
@@ -520,6 +524,9 @@ class ChartIT {
             JsonObject group = objects(api.get(release.path(monitoring, "prometheusrules/cairn")), "spec.groups")
                     .get(0);
             assertEquals("CairnDown", text(objects(group, "rules").get(0), "alert"));
+            List<JsonObject> rules = metricsRules(release);
+            assertEquals(1, rules.size());
+            assertTrue(objects(rules.getFirst(), "from").toString().contains("[\"prometheus\"]"), rules::toString);
             // The local pods override this directive.
             String configuration =
                     api.get(release.path("/api/v1", "configmaps/cairn")).toString();
@@ -572,6 +579,17 @@ class ChartIT {
                             .map(claim -> text(claim, "spec.resources.requests.storage"))
                             .toList());
         }
+    }
+
+    /** The rules of the release's NetworkPolicy that open the metrics port. */
+    private static List<JsonObject> metricsRules(Release release) throws IOException {
+        JsonObject policy = api.get(release.path("/apis/networking.k8s.io/v1", "networkpolicies/cairn"));
+        JsonObject service = api.get(release.path("/api/v1", "services/cairn-nodes"));
+        String metrics = text(objects(service, "spec.ports").getLast(), "port");
+        return objects(policy, "spec.ingress").stream()
+                .filter(rule -> objects(rule, "ports").stream()
+                        .anyMatch(port -> text(port, "port").equals(metrics)))
+                .toList();
     }
 
     private static void refuses(Release release, String reason, String... settings) throws IOException {
