@@ -286,6 +286,8 @@ envFrom:
 {{- $options := list "--masterauth" "$(REDISCLI_AUTH)" }}
 {{- if eq $state "used" }}
 {{- $options = list "--masteruser" "cairn-replica" "--masterauth" "$(CAIRN_REPLICA_PASSWORD)" }}
+{{- else if eq $state "defined" }}
+{{- $options = concat $options (list "--cluster-bus-other-user" "cairn-replica") }}
 {{- end }}
 {{- if ne $state "none" }}
 {{- $options = concat $options (splitList " " "--user cairn-replica on +psync +replconf +ping +info +group|info +group|nodes +group|writes-after +group|create +group|meet +group|replicate +group|forget +quorum|leave >$(CAIRN_REPLICA_PASSWORD)") }}

@@ -11,11 +11,16 @@ import io.cairn.testing.nodes.PreviousRelease;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -82,6 +87,65 @@ class BusLoginUpgradeIT {
         NodeGroup nodes = start(List.of(release, redis, release), Presets.cluster(2_000, OPTIONS));
         Cluster.create(nodes, 2);
         upgradeAndGoBack(nodes.without(nodes.get(1)), release);
+    }
+
+    /** Release 2.0 has recorded each certificate as a login, and asks for none over TLS. */
+    @Test
+    void aClusterWithTlsAndRedis() throws IOException, GeneralSecurityException {
+        Path directory = testbed.directory();
+        TestAuthority authority = new TestAuthority("Authority");
+        authority.write(directory, "node", authority.issue("node"));
+        Program release = PreviousRelease.program();
+        NodeGroup nodes = testbed.add(
+                List.of(release, release, Program.peer(PeerServer.REDIS_8_6)),
+                Presets.cluster(Presets.NEVER_MILLIS, OPTIONS));
+        for (Node node : nodes) {
+            node.with(TestAuthority.directives(directory, "node").toArray(String[]::new))
+                    .with("--tls-port", "" + FreePort.find(), "--tls-cluster", "yes")
+                    .logInAs("default", "secret");
+        }
+        nodes.start();
+        Node first = nodes.get(0);
+        Node second = nodes.get(1);
+        for (Node other : nodes.without(first)) {
+            first.text("CLUSTER", "MEET", "127.0.0.1", other.port(), other.busPort());
+        }
+        awaitMessagesBetweenAll(nodes);
+
+        restart(first, Program.CAIRN, nodes);
+        first.awaitAll(
+                List.of(
+                        "code=bus_member_without_login",
+                        second.id(),
+                        nodes.get(2).id()),
+                "INFO",
+                "health");
+        restart(second, Program.CAIRN, nodes);
+        Await.await("a login", () -> !first.text("INFO", "cluster").contains(second.id()));
+        restart(second, release, nodes);
+        first.awaitReply(second.id(), "INFO", "cluster");
+        restart(first, release, nodes);
+    }
+
+    private static void restart(Node node, Program program, NodeGroup nodes) throws IOException {
+        node.stop();
+        node.program(program).start();
+        awaitMessagesBetweenAll(nodes);
+    }
+
+    private static void awaitMessagesBetweenAll(NodeGroup nodes) throws IOException {
+        for (Node to : nodes) {
+            for (Node from : nodes.without(to)) {
+                try (RespClient subscriber = to.connect()) {
+                    String message = UUID.randomUUID().toString();
+                    subscriber.succeed("SUBSCRIBE", "news");
+                    Await.await("a message from " + from + " to " + to, () -> {
+                        from.text("PUBLISH", "news", message);
+                        return Node.format(subscriber.call("PING")).contains(message);
+                    });
+                }
+            }
+        }
     }
 
     /** The first node of the shard is its primary. */

@@ -102,7 +102,8 @@ final class GroupProblems {
             remedy.append("Give all nodes the same replication user and masterauth. ");
         }
         if (peers.contains("no_login")) {
-            remedy.append("Redis, Valkey and Cairn 1.5 need tls-cluster, or cluster-bus-port-protected-mode no. ");
+            remedy.append(
+                    "Redis, Valkey and Cairn 1.5 need tls-cluster with tls-expected-peer-name, or cluster-bus-port-protected-mode no. ");
         }
         if (peers.contains("protected_mode")) {
             remedy.append("Set a password on all nodes, or protected-mode no. ");

@@ -23,6 +23,14 @@ final class ServiceProblems {
         backups(snapshot, found);
         indexes(snapshot, found);
         snapshot.groups("tls_cert_").forEach((use, certificate) -> certificate(use, certificate, found));
+        if (snapshot.number("bus_any_certificate") == 1) {
+            found.warning(
+                    "bus_member_without_login",
+                    "These members have not logged in on the cluster bus, so any certificate of the CA can use their IDs: "
+                            + snapshot.text("bus_nodes_without_login") + ".",
+                    "Set tls-expected-peer-name to a name that only the certificates of the nodes have. Alternatively, run"
+                            + " Cairn 3.0 or later on all members, with the same replication user and password.");
+        }
     }
 
     private static void backups(InfoValues snapshot, Problems found) {

@@ -20,7 +20,7 @@ final class FrameCipher {
      * The use after which a key must be replaced. It stays below the 128 GiB of the JDK's TLS although it is
      * checked only periodically. RFC 8446 allows AES-GCM about 360 GiB.
      */
-    static final long MAX_BYTES = 120L << 30;
+    static final long MAX_BYTES = Long.getLong("cairn.bus.key.bytes", 120L << 30); // Tests lower it.
 
     private final SecretKeySpec key;
     private final Cipher cipher;

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>The connector has to prove first. Any server at an address that a node connects to can therefore test guesses
- * offline, against {@code masterauth} and the passwords of the user that its HELLO names. A peer that is admitted without a
+ * offline, against the {@linkplain Passwords#offered passwords of replication}. A peer that is admitted without a
  * login can make the node connect to it. Long random passwords or TLS on the bus protect against that.
  *
  * <p>A server stores only the hashes of passwords, so the hash suffices for a login.
@@ -52,6 +52,9 @@ import org.jspecify.annotations.Nullable;
 public final class Login {
     /** The first protocol number that has the login. */
     public static final int PROTOCOL = 2;
+
+    /** The first protocol number with which a connector also asks for the login over TLS. */
+    public static final int TLS_PROTOCOL = 3;
 
     private static final int ID_BYTES = 40;
     private static final int USER_AT = ID_BYTES + SharedSecret.PUBLIC_KEY_BYTES;

@@ -65,7 +65,9 @@ public final class NodeControl implements ClusterControl {
         this.overLimit = overLimit;
         KnownNodes nodes;
         try {
-            KnownNodes known = saved == null ? null : NodesText.read(saved, ports.nowMillis());
+            KnownNodes known = saved == null
+                    ? null
+                    : NodesText.read(saved, ports.settings().isSecure(), ports.nowMillis());
             nodes = known == null ? new KnownNodes(KnownNodes.newId(ports.random()), ports.nowMillis()) : known;
         } catch (NodesText.CorruptException e) {
             throw new IOException(e.getMessage(), e);

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * deleted, {@code givenSlots} lists pending handovers as {@code id:epoch:slots}, {@code openSlots} holds the
  * replicated {@link OpenSlots}, {@code foreignNodes} lists the {@linkplain KnownNode#isForeign foreign} nodes, and
  * {@code loginNodes} those that {@linkplain KnownNode#mustLogIn must log in}; Redis ignores all five, and releases
- * before 2.0 drop the last. Nodes in handshake are omitted.
+ * before 2.0 drop the last. With TLS on the bus, that list is called {@code tlsLoginNodes}, and {@code loginNodes} is ignored,
+ * because release 2.0 has counted every certificate as a login. Nodes in handshake are omitted.
  *
  * <p>If the epochs are missing, the highest config epoch is used, and this node is assumed to have voted in it.
  *
@@ -83,7 +84,7 @@ final class NodesText {
             out.append(" openSlots ").append(nodes.replicated.encode());
         }
         ids(out, "foreignNodes", nodes, KnownNode::isForeign);
-        ids(out, "loginNodes", nodes, KnownNode::mustLogIn);
+        ids(out, isSecure ? "tlsLoginNodes" : "loginNodes", nodes, KnownNode::mustLogIn);
         return out.append('\n').toString();
     }
 
@@ -141,7 +142,7 @@ final class NodesText {
     }
 
     /** Parses the file's content. Returns null if it is empty, as it is for a new node. */
-    static @Nullable KnownNodes read(String text, long nowMillis) throws CorruptException {
+    static @Nullable KnownNodes read(String text, boolean isSecure, long nowMillis) throws CorruptException {
         List<String[]> lines = new ArrayList<>();
         int mine = -1;
         int number = 0;
@@ -170,7 +171,7 @@ final class NodesText {
         if (mine < 0) {
             throw new CorruptException(number, "no node is flagged \"myself\"");
         }
-        return new Reader(lines, mine, nowMillis).read();
+        return new Reader(lines, mine, nowMillis).read(isSecure);
     }
 
     private static boolean isNode(String[] fields) {
@@ -193,7 +194,7 @@ final class NodesText {
             nodes = new KnownNodes(id(lines.get(mine)[0]), nowMillis);
         }
 
-        KnownNodes read() throws CorruptException {
+        KnownNodes read(boolean isSecure) throws CorruptException {
             for (number = 1; number <= lines.size(); number++) {
                 String[] fields = lines.get(number - 1);
                 if (isNode(fields)) {
@@ -226,7 +227,10 @@ final class NodesText {
                 }
             }
             others("foreignNodes").forEach(node -> node.foreign(true));
-            others("loginNodes").forEach(node -> node.mustLogIn(true));
+            others("tlsLoginNodes").forEach(node -> node.mustLogIn(true));
+            if (!isSecure) {
+                others("loginNodes").forEach(node -> node.mustLogIn(true));
+            }
             return nodes;
         }
 

@@ -7,6 +7,7 @@ import io.cairn.server.cluster.login.BusRefusal;
 import io.cairn.server.cluster.node.NodeControl;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Directives;
+import io.cairn.server.config.TlsDirectives;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -15,8 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Decides which peers may use the bus.
  *
  * <ul>
- *   <li>If clients need a password, a peer must log in, with a password or a certificate. The exception is a member that
- *       has joined without a login and has never logged in since, such as Redis or the previous release.
+ *   <li>If clients need a password, a peer must log in, with a password or a certificate that has the expected name. The
+ *       exception is a member that has joined without a login and has never logged in since, such as Redis. Over TLS, release
+ *       2.0 counts among those, because it logs in only as an acceptor.
  *   <li>If they need none, {@code protected-mode} requires a login of the peers on other machines.
  *   <li>A node of an unrelated cluster whose slots overlap with those of this one is refused even after a login.
  * </ul>
@@ -36,6 +38,16 @@ record BusAdmission(BusPasswords passwords, NodeControl control, RefusedPeers re
         return passwords.areNeededByClients() && passwords.configuration().isYes(ClusterDirectives.BUS_PROTECTED_MODE);
     }
 
+    /** Returns whether a certificate replaces the password. Without a name, that of any client of the same CA would do. */
+    boolean trustsCertificates() {
+        return !passwords.configuration().text(TlsDirectives.EXPECTED_PEER_NAME).isEmpty();
+    }
+
+    /** Returns whether the bus uses TLS, but admits the members without a login with any certificate of the CA. */
+    boolean admitsAnyCertificate() {
+        return passwords.configuration().isYes(TlsDirectives.CLUSTER) && !trustsCertificates();
+    }
+
     /** Returns whether this node starts its connection to a peer with a login. */
     boolean asksForLogin(boolean isLocal) {
         return requiresLogin()
@@ -45,8 +57,8 @@ record BusAdmission(BusPasswords passwords, NodeControl control, RefusedPeers re
 
     /** Returns why a peer that has not logged in may not use this node ID, or null if it may. */
     @Nullable
-    BusRefusal refusalWithoutLogin(String id, boolean isLocal) {
-        if (isProtectedFrom(isLocal)) {
+    BusRefusal refusalWithoutLogin(String id, boolean isLocal, boolean hasCertificate) {
+        if (isProtectedFrom(isLocal) && !(hasCertificate && control.machine().isExemptFromLogin(id))) {
             return BusRefusal.PROTECTED_MODE;
         }
         return requiresLogin() && !control.machine().isExemptFromLogin(id) ? BusRefusal.NO_LOGIN : null;

@@ -54,6 +54,8 @@ final class BusGate {
     private final FrameReader frames = new FrameReader();
     private final InetSocketAddress remote;
     private final List<String> initialPasswords;
+    private final boolean hasCertificate;
+    private final boolean hasTrustedCertificate;
     private final List<ByteBuffer> held = new ArrayList<>();
     private final AtomicLong heldBytes = new AtomicLong();
     private State state = State.OPENING;
@@ -77,7 +79,10 @@ final class BusGate {
         remote = (InetSocketAddress) channel.remoteAddress();
         peerBusPort = remote.getPort();
         initialPasswords = admission.requiredPasswords();
-        hasLoggedIn = Tls.isOn(channel); // The bus always requires a certificate.
+        hasCertificate =
+                Tls.isOn(channel); // The bus always requires one, and the handshake verifies the expected name.
+        hasTrustedCertificate = hasCertificate && admission.trustsCertificates();
+        hasLoggedIn = hasTrustedCertificate;
         isHolding = side == Side.CONNECTOR && !hasLoggedIn && admission.asksForLogin(isLocal());
     }
 
@@ -192,10 +197,15 @@ final class BusGate {
             held.remove(opener); // The peer has already answered it.
             release();
         }
-        if (!isRecorded && admission.control().machine().recordLogin(sender, hasLoggedIn)) {
+        if (!isRecorded && admission.control().machine().recordLogin(sender, hasLoggedIn && canAlwaysLogIn())) {
             isRecorded = true;
             admission.refused().remove(peerAddress());
         }
+    }
+
+    /** Returns whether a peer that has logged in here can also do so on the connections that it opens. */
+    private boolean canAlwaysLogIn() {
+        return !hasCertificate || hasTrustedCertificate || peerProtocol >= Login.TLS_PROTOCOL;
     }
 
     /** Returns whether the messages of this sender will be admitted, so that large ones are worth their memory. */
@@ -226,7 +236,7 @@ final class BusGate {
     }
 
     private @Nullable BusRefusal refusalOf(String id) {
-        BusRefusal refusal = hasLoggedIn ? null : admission.refusalWithoutLogin(id, isLocal());
+        BusRefusal refusal = hasLoggedIn ? null : admission.refusalWithoutLogin(id, isLocal(), hasCertificate);
         return refusal == BusRefusal.NO_LOGIN && login != null ? BusRefusal.WRONG_PASSWORD : refusal;
     }
 

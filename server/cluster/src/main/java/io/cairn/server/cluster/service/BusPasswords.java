@@ -5,11 +5,13 @@ import io.cairn.server.acl.PasswordHash;
 import io.cairn.server.acl.User;
 import io.cairn.server.acl.Users;
 import io.cairn.server.cluster.login.Login;
+import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The passwords of the bus, which are those of replication.
@@ -27,31 +29,53 @@ record BusPasswords(Configuration configuration, Users users) implements Login.P
     @Override
     public List<String> accepted() {
         List<String> current = hashes(user());
-        return current.isEmpty() ? masterauth() : current;
+        return union(current.isEmpty() ? masterauth() : current, hashes(otherUser()));
     }
 
-    /** Nodes without replicas need no {@code masterauth}, and the nodes may be changing to another {@code masteruser}. */
+    /**
+     * Nodes without replicas need no {@code masterauth}. The peer names its user before it has proved anything, and can test
+     * guesses against each proof, so it chooses only among the users that this node's configuration names.
+     */
     @Override
     public List<String> offered(String user) {
-        return Stream.concat(masterauth().stream(), hashes(user).stream())
-                .distinct()
-                .toList();
+        return union(masterauth(), hashes(user.equals(otherUser()) ? user : user()));
+    }
+
+    private String otherUser() {
+        String name = configuration.text(ClusterDirectives.BUS_OTHER_USER);
+        return name.isEmpty() ? user() : name;
+    }
+
+    private static List<String> union(List<String> first, List<String> second) {
+        return Stream.concat(first.stream(), second.stream()).distinct().toList();
     }
 
     /** Returns whether clients need a password: for everything, or for more than a restricted {@code default} may do. */
     boolean areNeededByClients() {
         Account first = users.first();
-        return !first.isOpen() || (first.limits() != null && !hashes(user()).isEmpty());
+        User user = definition(user());
+        return !first.isOpen()
+                || (first.limits() != null && user != null && !user.hashes().isEmpty());
     }
 
+    private @Nullable User definition(String name) {
+        Account account = users.find(name);
+        return account == null ? null : account.user();
+    }
+
+    /** A disabled or suspended user has none. */
     private List<String> hashes(String name) {
         Account account = users.find(name);
-        User user = account == null ? null : account.user();
-        return user == null ? List.of() : user.hashes();
+        User user = account == null || account.isSuspended() ? null : account.user();
+        return user == null || !user.isOn() ? List.of() : user.hashes();
     }
 
+    /** It belongs to the replication user, and so is disabled with it. */
     private List<String> masterauth() {
         String password = configuration.text(Directives.MASTERAUTH);
-        return password.isEmpty() ? List.of() : List.of(PasswordHash.of(password.getBytes(StandardCharsets.UTF_8)));
+        User user = definition(user());
+        return password.isEmpty() || (user != null && !user.isOn())
+                ? List.of()
+                : List.of(PasswordHash.of(password.getBytes(StandardCharsets.UTF_8)));
     }
 }

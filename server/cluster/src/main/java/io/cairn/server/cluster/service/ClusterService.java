@@ -291,6 +291,7 @@ public final class ClusterService implements NodePorts, AutoCloseable {
         List<String> exempt = control.machine().exemptFromLogin();
         if (requiresLogin && !exempt.isEmpty()) {
             fields.add("bus_nodes_without_login", String.join(" ", exempt));
+            fields.add("bus_any_certificate", admission.admitsAnyCertificate() ? 1 : 0);
         }
         fields.add("bus_refused_connections", admission.refused().total());
         List<String> refused = admission.refused().current();

@@ -25,7 +25,7 @@ class NodesTextTest {
                     + "vars currentEpoch 7 lastVoteEpoch 6\n";
 
     private static KnownNodes read(String text) throws NodesText.CorruptException {
-        return Objects.requireNonNull(NodesText.read(text, 1));
+        return Objects.requireNonNull(NodesText.read(text, false, 1));
     }
 
     @Test
@@ -89,7 +89,7 @@ class NodesTextTest {
 
     @Test
     void treatsAnEmptyFileAsANewNode() throws NodesText.CorruptException {
-        assertNull(NodesText.read("\n", 1));
+        assertNull(NodesText.read("\n", false, 1));
     }
 
     @ParameterizedTest
@@ -110,7 +110,7 @@ class NodesTextTest {
     })
     void namesTheCorruptLine(String found, String replacement, String message) {
         String text = REDIS.replace(found, replacement == null ? "" : replacement);
-        String told = assertThrows(NodesText.CorruptException.class, () -> NodesText.read(text, 1))
+        String told = assertThrows(NodesText.CorruptException.class, () -> NodesText.read(text, false, 1))
                 .getMessage();
         assertTrue(String.valueOf(told).startsWith(message), told);
     }

@@ -173,7 +173,7 @@ final class SimulatedNode implements NodePorts {
         isLoading = true;
         KnownNodes members;
         try {
-            KnownNodes known = NodesText.read(saved, world.nowMillis());
+            KnownNodes known = NodesText.read(saved, false, world.nowMillis());
             members = known == null ? new KnownNodes(KnownNodes.newId(world.random), world.nowMillis()) : known;
         } catch (NodesText.CorruptException e) {
             throw new AssertionError(saved, e);

@@ -177,9 +177,13 @@ class BusGateIT {
     @Test
     void nodesLogInWhileTheyChangeToAnotherReplicationUser() throws Exception {
         String defined = "requirepass app, user replica on >secret, masterauth app";
+        String named = defined + ", cluster-bus-other-user replica";
         String used = "requirepass app, user replica on >secret, masteruser replica, masterauth secret";
-        assertTrue(connects(defined, used));
-        assertTrue(connects(used, defined));
+        for (String other : List.of("requirepass app, masterauth app", used)) {
+            assertTrue(connects(named, other), other);
+            assertTrue(connects(other, named), other);
+        }
+        assertFalse(connects(defined, used), "a user that is only defined is not proved");
     }
 
     @Test

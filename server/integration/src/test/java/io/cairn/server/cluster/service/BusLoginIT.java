@@ -18,13 +18,18 @@ import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
 import io.cairn.testing.peer.Await;
+import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
+import io.cairn.testing.tls.TestAuthority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -106,6 +111,64 @@ class BusLoginIT {
         awaitDelivery(member, added, "longer than a frame ".repeat(5_000));
         awaitDelivery(added, member, "back");
         awaitNone(member, "bus_refused_peers");
+    }
+
+    /** All nodes have the same certificate, whose name is localhost. */
+    private Node secureNode(String password, String... directives) throws IOException, GeneralSecurityException {
+        Path directory = testbed.directory();
+        if (!Files.exists(directory.resolve("ca.crt"))) {
+            TestAuthority authority = new TestAuthority("Authority");
+            authority.write(directory, "node", authority.issue("node"));
+        }
+        Node node = testbed.add(IN_PROCESS, Presets.cluster(Presets.NEVER_MILLIS))
+                .with(TestAuthority.directives(directory, "node").toArray(String[]::new))
+                .with("--tls-port", "" + FreePort.find(), "--tls-cluster", "yes")
+                .with(directives);
+        return withPassword(node, password).start();
+    }
+
+    @Test
+    void aCertificateReplacesThePasswordOnlyWithTheExpectedName() throws IOException, GeneralSecurityException {
+        Node member = secureNode("secret");
+        Node added = secureNode("wrong");
+        meet(added, member);
+        awaitRefusal(member, added, "wrong_password");
+        assertFalse(member.text("CLUSTER", "NODES").contains(added.id()));
+
+        Node second = secureNode("secret");
+        meet(second, member);
+        awaitDelivery(member, second, "with the password");
+        awaitNone(member, "bus_nodes_without_login");
+        member.stop();
+        second.stop();
+        withPassword(second, "wrong").start();
+        awaitRefusal(member.start(), second, "wrong_password");
+
+        for (Node node : List.of(member, second)) {
+            node.stop();
+            node.start("--tls-expected-peer-name", "localhost");
+        }
+        awaitDelivery(member, second, "with the name");
+    }
+
+    @Test
+    void aLinkIsOpenedAgainBeforeItsKeysAreUsedUp() throws IOException {
+        Node sender = clusterNode(Program.CAIRN.withOptions("-Dcairn.bus.key.bytes=1000000"), "secret");
+        Node receiver = clusterNode(IN_PROCESS, "secret");
+        meet(sender, receiver);
+        awaitDelivery(sender, receiver, "before");
+        String before = outgoingLink(sender);
+        awaitDelivery(sender, receiver, "x".repeat(1_000_000));
+        Await.await("a new link", () -> !List.of("", before).contains(outgoingLink(sender)));
+        awaitDelivery(sender, receiver, "after");
+        sender.awaitReply("bus_refused_connections:0", "INFO", "cluster");
+    }
+
+    /** Returns the time at which the node has opened its link, or an empty text. */
+    private static String outgoingLink(Node node) throws IOException {
+        Matcher link = Pattern.compile("direction, to, node, \\w+, create-time, (\\d+)")
+                .matcher(node.text("CLUSTER", "LINKS"));
+        return link.find() ? link.group(1) : "";
     }
 
     @Test
