@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>Comments, order and unknown lines are kept. The last line of a directive is updated, and the others are dropped.
  *       Directives that the file lacks are appended unless they have their default, and then the users. A
- *       secret is not appended if an included file already has it.
+ *       secret is not written if an included file already sets it.
  *   <li>The result is read back. A directive that differs, because an included file sets it, is moved to the end and
  *       written even if it has its default.
  *   <li>That result is read back too, and refused if a directive still differs.
@@ -96,7 +96,7 @@ final class ConfigRewrite {
             if (directive == null && !name.equalsIgnoreCase("user")) {
                 lines.add(line);
             } else if (directive != null && written.add(directive) && !isUnset(directive)) {
-                List<String> updated = new ArrayList<>(format(directive));
+                List<String> updated = new ArrayList<>(isIncludedSecret(directive) ? List.of(line) : format(directive));
                 Collections.reverse(updated);
                 lines.addAll(updated);
             }
@@ -146,8 +146,19 @@ final class ConfigRewrite {
         if (directive.equals(Directives.SAVE)) {
             return !value.isEmpty() || running.text(directive).isEmpty();
         }
-        boolean isIncluded = directive.secret() && !value.isEmpty() && value.equals(before.text(directive));
-        return !isIncluded && (!value.equals(directive.defaultValue()) || isReplacedByHashes(directive));
+        return !isIncludedSecret(directive)
+                && (!value.equals(directive.defaultValue()) || isReplacedByHashes(directive));
+    }
+
+    /** Whether an included file gives a secret directive its value. It then overrides any line of the main file. */
+    private boolean isIncludedSecret(Directive directive) {
+        ConfigLine origin = before.origin(directive);
+        String value = before.text(directive);
+        return directive.secret()
+                && origin != null
+                && !before.isMainFile(origin.source())
+                && !value.isEmpty()
+                && value.equals(values.get(directive));
     }
 
     /**

@@ -254,6 +254,24 @@ class ConfigurationTest {
         assertEquals("rw-r--r--", mode(file));
     }
 
+    @Test
+    void rewriteCopiesNoSecretIntoALineThatAnIncludedFileOverrides(@TempDir Path directory) throws IOException {
+        Path secrets = Files.writeString(directory.resolve("secrets.conf"), "requirepass hunter2\n");
+        List<String> lines = List.of("requirepass placeholder", "include " + secrets);
+        Path file = Files.write(directory.resolve("cairn.conf"), lines);
+        Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+        Configuration read = new Configuration();
+        ConfigFile.load(read, file.toString());
+        ConfigFile.rewrite(read);
+        assertEquals(lines, Files.readAllLines(file));
+        assertEquals("rw-r--r--", mode(file));
+
+        read.set(List.of(new Configuration.Change("requirepass", "changed")));
+        ConfigFile.rewrite(read);
+        assertTrue(Files.readAllLines(file).getLast().contains("changed"));
+        assertEquals("rw-------", mode(file));
+    }
+
     @ParameterizedTest
     @CsvSource({
         "'', '', rw-r--r--, rw-------",
