@@ -130,7 +130,7 @@ final class Suspensions {
             if (isShared.test(user)
                     && !(sparesDefault && user.equals(DEFAULT_USER))
                     && UserRules.revokes(shared.get().value(user), left)) {
-                next.put(user, new Suspension(left != null, UserRules.hashes(left)));
+                next.put(user, new Suspension(UserRules.isEnabled(left), UserRules.hashes(left)));
             }
         });
         spared = lastAdministrator(next, users);

@@ -43,10 +43,10 @@ final class UserRules {
         return passwords(rules).stream().map(word -> word.substring(1)).toList();
     }
 
-    /** The rules that decide who can log in, or null if nobody can. */
+    /** The rules that decide who can log in, or null for an absent user. */
     static @Nullable String login(@Nullable String rules) {
         if (!isEnabled(rules)) {
-            return null;
+            return rules == null ? null : "off";
         }
         return isOpen(rules) ? "on " + NOPASS : ("on " + String.join(" ", passwords(rules))).strip();
     }

@@ -316,6 +316,18 @@ class FilesAndSharedUsersTest {
     }
 
     @Test
+    void disablingAUserThatOnlyASaveHasWrittenSuspendsIt() throws IOException {
+        run("ACL SETUSER tenant on >a", "ACL SAVE");
+        second.editRules("tenant", "off >a");
+        group.restart(second);
+        assertFalse(group.admits(second, "tenant", "a"));
+        run("ACL SETUSER tenant on", "ACL SAVE");
+        second.editRules("tenant", "off >a"); // this is now the operator's unchanged template
+        group.restart(second);
+        assertEquals(3, admitting("tenant", "a"));
+    }
+
+    @Test
     void anUnchangedTemplateSuspendsNobodyAndCreatedUsersAreNotReported() throws IOException {
         String template = second.userText();
         run("ACL SETUSER tenant on >a", "CONFIG SET requirepass one");
