@@ -168,12 +168,20 @@ public final class SharedSettings {
             return false;
         }
         boolean isLost = isSealed && UserRules.passwords(shared).isEmpty() && UserRules.isEnabled(shared);
-        boolean isNew =
-                !suspensions.logins.isStored() || suspensions.logins.revoked().containsKey(DEFAULT_USER);
+        boolean isNew = (!suspensions.logins.isStored() && !hasRunInGroup())
+                || suspensions.logins.revoked().containsKey(DEFAULT_USER);
         return isLost
                 || (isNew
                         && !configuration.isYes(GroupDirectives.ENABLED)
                         && PasswordSource.isArgument(configuration, Directives.REQUIREPASS));
+    }
+
+    /**
+     * Tells a former member of release 2.0 from a restored copy, neither of which has a record of its logins. The lock file
+     * remains when an operator deletes {@code group.conf}, and no backup has it.
+     */
+    private boolean hasRunInGroup() {
+        return Files.exists(Path.of(configuration.text(Directives.DIR), "group.conf.lock"));
     }
 
     /**

@@ -383,4 +383,16 @@ class FilesAndSharedUsersTest {
         group.startWithPassword(second, INITIAL);
         assertEquals(3, admitting("default", "fresh") + admitting("default", INITIAL));
     }
+
+    /** Like a restored copy, it has no record of the logins, which release 2.0 does not keep. */
+    @Test
+    void anOutdatedArgumentStaysRevokedWhenAFormerMemberIsUpgraded() throws IOException {
+        run("CONFIG SET requirepass fresh");
+        group.stop(second);
+        Files.move(second.data().resolve("group.conf"), second.data().resolve("group.conf.lock"));
+        Files.delete(second.data().resolve(FileLogins.NAME));
+        group.startWithPassword(second, INITIAL);
+        assertFalse(group.admits(second, "default", INITIAL));
+        assertTrue(group.admits(second, "default", "fresh"));
+    }
 }
