@@ -570,6 +570,73 @@ class SharedSettingsTest {
         assertFalse(Files.readString(file()).contains("baselines"));
     }
 
+    /** The changes name their base by a hash code, so this sample also fixes the buckets of the entries. */
+    @Test
+    void readsTheJournalOfRelease30() throws IOException {
+        Files.writeString(file(), """
+                cairn-settings 3
+                000000521635a4cd
+                cairn-settings 2
+                complete 2 0 0
+                directive timeout 1 =7
+                user former 2 =on
+                696f2db6
+                0000005430944325
+                cairn-changes -775246264
+                complete 3 0 0
+                user app 3 =on
+                removed user former
+                f2c8f623
+                """);
+        start("user former on");
+        assertTimeout("7");
+        assertEquals("[user app, user default]", settings.live.userNames().toString());
+    }
+
+    @Test
+    void opensTheSealedPasswordsOfRelease30() throws IOException {
+        Files.writeString(file(), """
+                cairn-settings 4
+                210000 mdVjyh6OBvk26eT5d8/IFA== R7RKoPWani8OrLWA \
+                6vCO+hajkS3GNh4k9w7FYpu4oqQR/kfL3kHWiWXzcsa7o9wOkB68By5F4mwD2G0K4JmbMOpGoB+GWeecmMJnZux3QR8xAFIu4SLobechuUuAkJy5gew=
+                cairn-settings 2
+                complete 1 0 0
+                local repl
+                user app 1 =on+sanitize-payload+resetchannels+-%40all
+                39123ff0
+                """);
+        start("masteruser repl\nmasterauth right");
+        assertTrue(admits("app", "secret"));
+    }
+
+    /** An operator has disabled app, and then ACL SAVE has written it again and has added tenant. */
+    @Test
+    void readsTheLoginsOfRelease30() throws IOException {
+        start("user app on nopass\nuser former on nopass\nuser tenant on nopass");
+        editor().turnOn();
+        settings.store();
+        Files.writeString(directory.resolve(FileLogins.NAME), """
+                cairn-logins 1
+                -
+                app =off =on+nopass revoked
+                former =on+nopass =on+nopass valid
+                tenant - =on+nopass valid
+                b70d415c
+                """);
+        start("user app on nopass");
+        assertFalse(admits("app", "any") || admits("former", "any"));
+        assertTrue(admits("tenant", "any"));
+    }
+
+    @Test
+    void readsTheRemovalMarkOfRelease30() throws IOException {
+        start("");
+        String id = "0123456789".repeat(4);
+        Files.createFile(directory.resolve("REMOVED-" + id));
+        assertTrue(new RemovalMark(configuration, id).exists());
+        assertFalse(new RemovalMark(configuration, "f".repeat(40)).exists());
+    }
+
     @Test
     void aPipeIsReadOnlyOnce() throws Exception {
         Path pipe = directory.resolve("pipe");
