@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  *   <li>Strings, lists, sets, sorted sets and hashes are supported in every encoding that Redis has written.
  *   <li>An array or a value of an unknown module type is refused with the name of its key, or skipped and logged if the options say so.
  *   <li>The input is untrusted. Invalid data causes a {@link CorruptRdbException}, and memory is allocated only for
- *       bytes that have arrived or that have a reservation.
+ *       bytes  that have arrived.
  *   <li>For a plain collection, the {@code count} passed to the sink's {@code begin} is the unverified count from the
  *       stream. Either exactly that many elements follow or an exception is thrown.
  *   <li>Duplicates are detected among the first 262,144 elements of a collection. Later duplicates, and duplicate keys,

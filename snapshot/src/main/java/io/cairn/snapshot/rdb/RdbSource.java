@@ -370,8 +370,7 @@ final class RdbSource {
         if (length > MAX_STRING) {
             throw corrupt("string of " + length + " bytes");
         }
-        // An array that grows is on the heap twice, so one that has a reservation is allocated at once.
-        byte[] bytes = new byte[(int) (length <= heldBytes ? length : Math.min(length, FIRST_STEP))];
+        byte[] bytes = new byte[(int) Math.min(length, FIRST_STEP)];
         int filled = 0;
         while (true) {
             while (filled < bytes.length) {
@@ -384,7 +383,8 @@ final class RdbSource {
             if (filled == length) {
                 return bytes;
             }
-            bytes = Arrays.copyOf(bytes, (int) Math.min(length, 2L * filled));
+            // The old array and the new one are on the heap together, so the last step is a large one.
+            bytes = Arrays.copyOf(bytes, (int) (length <= 8L * filled ? length : 2L * filled));
         }
     }
 
