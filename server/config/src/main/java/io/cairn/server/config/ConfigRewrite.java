@@ -163,12 +163,13 @@ final class ConfigRewrite {
 
     /**
      * Whether only the owner may read the file once it has these lines, because they add a secret. Its group keeps its access
-     * if the operator keeps secrets in this file and in no included one.
+     * if the operator keeps secrets only in this file.
      */
     boolean needsPrivateFile(List<String> lines, boolean isPublic) {
         Set<String> own = secrets(before, true);
-        return !own.containsAll(secrets(readBack.apply(lines), true))
-                && (isPublic || own.isEmpty() || !secrets(before, false).isEmpty());
+        boolean hasOtherSecrets = !secrets(before, false).isEmpty()
+                || !before.text(Directives.ACLFILE).isEmpty();
+        return !own.containsAll(secrets(readBack.apply(lines), true)) && (isPublic || own.isEmpty() || hasOtherSecrets);
     }
 
     /** The passwords and their hashes in the main file, or in the included ones. */

@@ -278,6 +278,7 @@ class ConfigurationTest {
         "'', '', rw-r-----, rw-------",
         "masterauth old, '', rw-r--r--, rw-------",
         "masterauth old, '', rw-r-----, rw-r-----",
+        "masterauth old, aclfile users.acl, rw-r-----, rw-------",
         "masterauth old, requirepass private, rw-r-----, rw-------"
     })
     void rewriteNarrowsAccessForANewSecret(
