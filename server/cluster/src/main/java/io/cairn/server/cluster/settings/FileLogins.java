@@ -50,10 +50,10 @@ final class FileLogins {
     private boolean isStored;
     private boolean isDirty;
 
-    /** Reads the file of a data directory, unless {@code isRead} is false. */
-    FileLogins(Path directory, boolean isRead) throws IOException {
+    /** Reads the file of a data directory. */
+    FileLogins(Path directory) throws IOException {
         file = new StateFile(directory.resolve(NAME));
-        String text = isRead ? file.read(StandardCharsets.ISO_8859_1) : null;
+        String text = file.read(StandardCharsets.ISO_8859_1);
         isStored = text != null;
         try {
             if (text != null) {
@@ -109,8 +109,12 @@ final class FileLogins {
         return logins.getOrDefault(user, ABSENT);
     }
 
-    /** Notes the rules that the files have for a user now. Returns whether an operator has thereby revoked a login. */
-    boolean read(Setting user, @Nullable String rules) {
+    /**
+     * Notes the rules that the files have for a user now. Returns whether an operator has thereby revoked a login.
+     *
+     * @param shared the group's rules, with which a line is compared that the files have not had before
+     */
+    boolean read(Setting user, @Nullable String rules, @Nullable String shared) {
         Login before = login(user);
         String now = UserRules.login(rules);
         if (Objects.equals(now, before.seen())) {
@@ -120,7 +124,9 @@ final class FileLogins {
         boolean revokes = !Objects.equals(now, before.written())
                 && !UNKNOWN.equals(before.written())
                 && !(user.equals(SettingsDocument.DEFAULT_USER) && now != null && now.equals(required))
-                && (UserRules.revokes(before.written(), now) || UserRules.revokes(before.seen(), now));
+                && (UserRules.revokes(before.written(), now)
+                        || UserRules.revokes(before.seen(), now)
+                        || (isStored && before.equals(ABSENT) && UserRules.revokes(shared, now)));
         if (revokes) {
             revoked.add(user);
         }

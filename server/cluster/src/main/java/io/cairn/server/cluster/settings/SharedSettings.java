@@ -101,7 +101,7 @@ public final class SharedSettings {
             isUsed = false;
         }
         return isUsed || configuration.isYes(GroupDirectives.ENABLED)
-                ? new SharedSettings(configuration, new SettingsStore(path, isUsed), new FileLogins(directory, isUsed))
+                ? new SharedSettings(configuration, new SettingsStore(path, isUsed), new FileLogins(directory))
                 : null;
     }
 

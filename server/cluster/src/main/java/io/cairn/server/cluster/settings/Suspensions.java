@@ -72,9 +72,13 @@ final class Suspensions {
             long revision = document.entry(user).revision();
             if (!logins.isStored() && revision > 0 && revision <= document.aclSave()) {
                 logins.savedEarlier(user, files.value(user));
-            } else if (logins.read(user, files.value(user))) {
+            } else if (logins.read(user, files.value(user), document.value(user))) {
                 foundAtStart.add(user);
             }
+        }
+        if (document.equals(
+                SettingsDocument.EMPTY)) { // It has been deleted, so the changes in the next one have no date.
+            foundAtStart.addAll(logins.revoked().keySet());
         }
         // An edit that has just been found may concern a change that this node has yet to receive.
         logins.revoked().forEach((user, left) -> {
@@ -106,7 +110,7 @@ final class Suspensions {
         if (!users.isEmpty()) {
             ConfiguredSettings files = currentFiles.get();
             for (Setting user : users) {
-                logins.read(user, files.value(user));
+                logins.read(user, files.value(user), null);
                 logins.settle(user);
                 foundAtStart.remove(user);
             }

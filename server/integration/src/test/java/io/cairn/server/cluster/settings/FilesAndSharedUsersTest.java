@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -313,6 +314,38 @@ class FilesAndSharedUsersTest {
                         admitting("two", "b"),
                         admitting("app", INITIAL),
                         admitting("former", INITIAL)));
+    }
+
+    @Test
+    void aNewLineSuspendsAUserThatOnlyACommandHasCreated() throws IOException {
+        run("ACL SETUSER disabled on >a", "ACL SETUSER rotated on >a", "ACL SETUSER same on >a");
+        second.editRules("disabled", "off");
+        second.editRules("rotated", "on >b");
+        second.editRules("same", "on >a");
+        group.restart(second);
+        assertFalse(group.admits(second, "disabled", "a"));
+        assertFalse(group.admits(second, "rotated", "a"));
+        assertEquals(0, admitting("rotated", "b"));
+        assertEquals(3, admitting("same", "a"));
+        run("ACL SETUSER disabled on");
+        group.restart(second);
+        assertEquals(3, admitting("disabled", "a"));
+    }
+
+    @Test
+    void aSuspensionOutlastsTheDeletionOfTheSharedSettings() throws IOException {
+        second.editUser("former", null);
+        group.restart(second);
+        group.stop(second);
+        try (Stream<Path> files = Files.find(second.home(), 2, (path, _) -> path.endsWith(SettingsFile.NAME))) {
+            Files.delete(files.findAny().orElseThrow());
+        }
+        group.start(second, true);
+        group.settle();
+        assertFalse(group.admits(second, "former", INITIAL));
+        assertEquals(2, admitting("former", INITIAL));
+        run("ACL SETUSER former on");
+        assertEquals(3, admitting("former", INITIAL));
     }
 
     @Test
