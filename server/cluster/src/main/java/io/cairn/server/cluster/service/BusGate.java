@@ -83,7 +83,8 @@ final class BusGate {
                 Tls.isOn(channel); // The bus always requires one, and the handshake verifies the expected name.
         hasTrustedCertificate = hasCertificate && admission.trustsCertificates();
         hasLoggedIn = hasTrustedCertificate;
-        isHolding = side == Side.CONNECTOR && !hasLoggedIn && admission.asksForLogin(isLocal());
+        // A trusted certificate does not spare the login, because the peer may not expect a name yet.
+        isHolding = side == Side.CONNECTOR && admission.asksForLogin(isLocal());
     }
 
     /** Sends a serialized message, or holds it until the peer is admitted. */

@@ -152,6 +152,21 @@ class BusLoginIT {
     }
 
     @Test
+    void theExpectedNameCanBeSetOnOneNodeAtATime() throws IOException, GeneralSecurityException {
+        Node first = secureNode("secret");
+        Node second = secureNode("secret");
+        meet(first, second);
+        awaitDelivery(first, second, "before");
+        awaitNone(second, "bus_nodes_without_login");
+
+        first.stop();
+        first.start("--tls-expected-peer-name", "localhost");
+        awaitDelivery(first, second, "from the node with the name");
+        awaitDelivery(second, first, "to that node");
+        second.awaitReply("bus_refused_connections:0", "INFO", "cluster");
+    }
+
+    @Test
     void aLinkIsOpenedAgainBeforeItsKeysAreUsedUp() throws IOException {
         Node sender = clusterNode(Program.CAIRN.withOptions("-Dcairn.bus.key.bytes=1000000"), "secret");
         Node receiver = clusterNode(IN_PROCESS, "secret");
