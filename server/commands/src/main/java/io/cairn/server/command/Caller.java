@@ -1,6 +1,5 @@
 package io.cairn.server.command;
 
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,9 +48,9 @@ public interface Caller {
         return true;
     }
 
-    /** The keys that a call of a command ({@code rm}) may write, although it does not name them. */
-    default Predicate<byte[]> writableKeys(String command, byte[][] args) {
-        return key -> true;
+    /** The keys that a call of a command ({@code rm}) may write, although it does not name them, or null for all. */
+    default @Nullable VisibleKeys writableKeys(String command, byte[][] args) {
+        return null;
     }
 
     /**

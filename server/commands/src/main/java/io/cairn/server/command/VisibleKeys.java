@@ -6,18 +6,18 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys that a user may read, if those are not all keys.
+ * The keys that a user may read, or for RM may write, if those are not all keys.
  *
  * <p><i>Immutable.</i>
  */
 public interface VisibleKeys extends Predicate<byte[]> {
-    /** Returns byte strings such that each readable key begins with one of them. */
+    /** Returns byte strings such that each of the keys begins with one of them. */
     List<byte[]> prefixes();
 
-    /** Whether the user may read every key that a glob pattern can match. In doubt, the answer is no. */
+    /** Whether they include every key that a glob pattern can match. In doubt, the answer is no. */
     boolean includeAll(byte[] pattern);
 
-    /** Returns the longest prefix that all readable keys with a given prefix have in common, or null if there are none. */
+    /** Returns the longest prefix that all of the keys with a given prefix have in common, or null if there are none. */
     default byte @Nullable [] narrow(byte[] wanted) {
         byte[] common = null;
         for (byte[] prefix : prefixes()) {

@@ -2,7 +2,6 @@ package io.cairn.server.acl;
 
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.VisibleKeys;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +36,7 @@ public interface Rights {
     /** Whether the user has the permission to read every key with a prefix, whatever commands it may run. */
     boolean readsPrefix(byte[] prefix);
 
-    /** The keys that the user may write in a call of the command ({@code rm}) that names no key. */
-    Predicate<byte[]> writableKeys(String command, byte[][] args);
+    /** The keys that the user may write in a call of the command ({@code rm}) that names no key, or null for all. */
+    @Nullable
+    VisibleKeys writableKeys(String command, byte[][] args);
 }

@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,13 +126,6 @@ record Selector(
     /** Whether the selector has any permission for a key, as commands such as EXISTS require. */
     boolean knowsKey(byte[] key) {
         return allKeys || mayUse(key, 0);
-    }
-
-    /** The keys that the selector lets a call write: none, unless it also allows the call. */
-    Predicate<byte[]> writableKeys(String command, byte[][] args) {
-        CommandTable.Entry entry = commands.known().find(command);
-        boolean allowsCall = entry != null && denies(entry, args) == null;
-        return key -> allowsCall && (allKeys || mayUse(key, KnownCommands.WRITES));
     }
 
     // ---- applying rules

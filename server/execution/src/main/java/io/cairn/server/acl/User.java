@@ -5,7 +5,6 @@ import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -72,10 +71,19 @@ public record User(
         if (readsAllKeys(command, args)) {
             return null;
         }
-        return new ReadablePatterns(Stream.concat(Stream.of(root), more.stream())
+        return patterns(selectorsAllowing(command, args), KnownCommands.READS);
+    }
+
+    private List<Selector> selectorsAllowing(String command, byte[][] args) {
+        return Stream.concat(Stream.of(root), more.stream())
                 .filter(selector -> selector.allowsCall(command, args))
+                .toList();
+    }
+
+    private static VisibleKeys patterns(List<Selector> selectors, int use) {
+        return new AllowedPatterns(selectors.stream()
                 .flatMap(selector -> selector.keys().stream())
-                .filter(pattern -> pattern.grants(KnownCommands.READS))
+                .filter(pattern -> pattern.grants(use))
                 .toList());
     }
 
@@ -108,10 +116,9 @@ public record User(
     }
 
     @Override
-    public Predicate<byte[]> writableKeys(String command, byte[][] args) {
-        return more.stream()
-                .map(selector -> selector.writableKeys(command, args))
-                .reduce(root.writableKeys(command, args), Predicate::or);
+    public @Nullable VisibleKeys writableKeys(String command, byte[][] args) {
+        List<Selector> allowing = selectorsAllowing(command, args);
+        return allowing.stream().anyMatch(Selector::allKeys) ? null : patterns(allowing, KnownCommands.WRITES);
     }
 
     /** Whether the user may subscribe to a channel or a channel pattern. */

@@ -10,12 +10,12 @@ import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Fieldsets;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.ScanPosition;
+import io.cairn.server.command.VisibleKeys;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
 import java.net.InetSocketAddress;
 import java.util.SplittableRandom;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -350,9 +350,9 @@ public final class Session implements Caller {
     }
 
     @Override
-    public Predicate<byte[]> writableKeys(String command, byte[][] args) {
+    public @Nullable VisibleKeys writableKeys(String command, byte[][] args) {
         Rights limits = account.limits();
-        return limits == null ? key -> true : limits.writableKeys(command, args);
+        return limits == null ? null : limits.writableKeys(command, args);
     }
 
     /** The selected database. */

@@ -226,6 +226,21 @@ final class ConfinedUserIT {
         }
     }
 
+    /** A cursor other than 0 would confirm a guessed prefix, and so reveal the names byte by byte. */
+    @Test
+    void theCursorOfRmRevealsNothingOfOtherKeys() throws IOException {
+        try (RunningServer server = RunningServer.inMemory();
+                RespClient operator = new RespClient(server.port());
+                RespClient tenant = login(server, "~t:17:* %R~t:42:*")) {
+            operator.succeed("MSET", "t:1:a", 1, "t:1:b", 1, "t:17:a", 1, "t:42:a", 1, "t:42:b", 1);
+            for (String pattern : List.of("t:1:*", "t:2:*", "t:42:*")) {
+                assertEquals("[0, 0]", Endpoint.format(tenant.call("RM", 0, "MATCH", pattern, "COUNT", 1)), pattern);
+            }
+            assertEquals("[0, 1]", Endpoint.format(tenant.call("RM", 0, "MATCH", "t:*", "COUNT", 1)));
+            assertEquals("4", operator.text("DBSIZE"));
+        }
+    }
+
     @Test
     void commandsOnAllKeysNeedTheMatchingAccessToAllKeys() throws IOException {
         try (RunningServer server = RunningServer.inMemory();

@@ -14,10 +14,10 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.ElementScan;
 import io.cairn.server.command.Reply;
 import io.cairn.server.command.ScanPosition;
+import io.cairn.server.command.VisibleKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,11 +62,12 @@ public final class RmCommand {
         ScanPosition from = cursor == 0 ? null : caller.recallCursor(call.db(), cursor);
         long size = batch.whole().keys(call.db());
         long step = Math.min(MAX_STEP, ScanPosition.step(from, options.count(), size));
+        VisibleKeys writable = caller.writableKeys("rm", call.args());
         byte[] last;
         WalkedDeletion.Result result;
         try (WalkedDeletion deletion =
                 WalkedDeletion.of(batch, call.db(), options.glob().prefix())) {
-            last = find(call, options, caller.writableKeys("rm", call.args()), from, step, deletion);
+            last = find(call, options, writable, from, step, deletion);
             result = deletion.delete(options::matchesType);
         }
         log(call, result.deleted());
@@ -78,16 +79,23 @@ public final class RmCommand {
                 Reply.bulk(Long.toString(next)), Reply.integer(result.deleted().size())));
     }
 
-    /** Adds the keys of one step to the deletion. Returns the last key that was examined, or null if none is left. */
+    /**
+     * Adds the keys of one step to the deletion. Returns the last key that was examined, or null if none is left. The walk stays
+     * in the user's range, because the cursor would otherwise tell whether other keys begin with a guessed prefix.
+     */
     private static byte @Nullable [] find(
             Call call,
             ScanOptions options,
-            Predicate<byte[]> isWritable,
+            @Nullable VisibleKeys writable,
             @Nullable ScanPosition from,
             long step,
             WalkedDeletion deletion) {
-        try (KeyWalk keys =
-                KeyWalk.ofDatabase(call.batch(), call.db(), options.glob().prefix())) {
+        byte[] wanted = options.glob().prefix();
+        byte[] prefix = writable == null ? wanted : writable.narrow(wanted);
+        if (prefix == null) {
+            return null;
+        }
+        try (KeyWalk keys = KeyWalk.ofDatabase(call.batch(), call.db(), prefix)) {
             if (from == null) {
                 keys.seekToFirst();
             } else {
@@ -97,7 +105,9 @@ public final class RmCommand {
             for (long left = step; left > 0 && keys.valid() && !deletion.isFull(); left--) {
                 last = keys.key();
                 byte[] row = keys.value();
-                if (options.matchesName(last) && options.matchesType(row) && isWritable.test(last)) {
+                if (options.matchesName(last)
+                        && options.matchesType(row)
+                        && (writable == null || writable.test(last))) {
                     deletion.add(last, row);
                 }
                 keys.next();

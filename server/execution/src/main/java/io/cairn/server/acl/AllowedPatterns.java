@@ -7,11 +7,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The key patterns with which a user may read.
+ * The key patterns that give a user the access that a call needs.
  *
  * <p><i>Immutable.</i>
  */
-record ReadablePatterns(List<NamePattern> patterns) implements VisibleKeys {
+record AllowedPatterns(List<NamePattern> patterns) implements VisibleKeys {
     @Override
     public boolean test(byte[] key) {
         for (int i = 0; i < patterns.size(); i++) {
@@ -33,8 +33,7 @@ record ReadablePatterns(List<NamePattern> patterns) implements VisibleKeys {
         String text = new String(pattern, StandardCharsets.ISO_8859_1);
         boolean isName = Arrays.equals(prefix, pattern);
         return patterns.stream()
-                .anyMatch(own -> own.text().equals(text)
-                        || own.allowsPrefix(prefix, KnownCommands.READS)
-                        || (isName && own.matches(pattern)));
+                .anyMatch(own ->
+                        own.text().equals(text) || own.allowsPrefix(prefix, 0) || (isName && own.matches(pattern)));
     }
 }
