@@ -113,14 +113,19 @@ class BusLoginIT {
         awaitNone(member, "bus_refused_peers");
     }
 
+    private Node secureNode(String password) throws IOException, GeneralSecurityException {
+        return secureNode(IN_PROCESS, password);
+    }
+
     /** All nodes have the same certificate, whose name is localhost. */
-    private Node secureNode(String password, String... directives) throws IOException, GeneralSecurityException {
+    private Node secureNode(Program program, String password, String... directives)
+            throws IOException, GeneralSecurityException {
         Path directory = testbed.directory();
         if (!Files.exists(directory.resolve("ca.crt"))) {
             TestAuthority authority = new TestAuthority("Authority");
             authority.write(directory, "node", authority.issue("node"));
         }
-        Node node = testbed.add(IN_PROCESS, Presets.cluster(Presets.NEVER_MILLIS))
+        Node node = testbed.add(program, Presets.cluster(Presets.NEVER_MILLIS))
                 .with(TestAuthority.directives(directory, "node").toArray(String[]::new))
                 .with("--tls-port", "" + FreePort.find(), "--tls-cluster", "yes")
                 .with(directives);
@@ -164,6 +169,16 @@ class BusLoginIT {
         awaitDelivery(first, second, "from the node with the name");
         awaitDelivery(second, first, "to that node");
         second.awaitReply("bus_refused_connections:0", "INFO", "cluster");
+    }
+
+    @Test
+    void redisJoinsWithTheExpectedName() throws IOException, GeneralSecurityException {
+        Node cairn = secureNode(IN_PROCESS, "secret", "--tls-expected-peer-name", "localhost");
+        Node redis = secureNode(Program.peer(PeerServer.REDIS_8_6), "secret");
+        meet(cairn, redis);
+        awaitDelivery(cairn, redis, "there");
+        awaitDelivery(redis, cairn, "back");
+        cairn.awaitReply("bus_refused_connections:0", "INFO", "cluster");
     }
 
     @Test
