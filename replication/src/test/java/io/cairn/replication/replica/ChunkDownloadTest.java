@@ -469,7 +469,7 @@ class ChunkDownloadTest {
     @ParameterizedTest
     @CsvSource({
         "fe01 00 0161 0162, out of order", // SELECT 1, and a string with the key "a"
-        "fe01 00 c3 01 810000100000000000 00, raise memory-budget", // a compressed key of 16 TiB
+        "fe01 00 c3 01 810000100000000000 00, string of 17592186044416 bytes", // a compressed key of 16 TiB
         "fe01 63, Corrupt RDB"
     })
     void keepsTheOldDataIfChunksWithValidChecksumsContainInvalidData(String hex, String reason) throws IOException {
