@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a shard without a quorum passes over a replica that has skipped a command. */
+/** Tests that a shard without a quorum does not choose a replica that has skipped a command. */
 class SkippedCommandElectionIT {
     private static final int FAILOVER_TIMEOUT_MILLIS = 1000;
 
