@@ -38,8 +38,9 @@ class ManualUsersIT {
         readwrite select wait waitaof
         """;
 
-    /** The search commands check the prefixes of an index against the key patterns. */
-    private static final String QUERIES = "ft.aggregate ft.cursor ft.info ft.search ft.tagvals ";
+    /** These apply the key patterns to the prefixes of an index, or to the names that they return ({@code ConfinedUserIT}). */
+    private static final String QUERIES =
+            "client|tracking randomkey scan ft.aggregate ft.cursor ft.info ft.search ft.tagvals ";
 
     private static final String APPLICATION = """
         acl|cat acl|genpass acl|whoami cluster|countkeysinslot cluster|info cluster|keyslot cluster|links cluster|myid
