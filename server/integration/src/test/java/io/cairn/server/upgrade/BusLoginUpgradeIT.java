@@ -85,8 +85,11 @@ class BusLoginUpgradeIT {
         Program release = PreviousRelease.program();
         Program redis = Program.peer(PeerServer.REDIS_8_6);
         NodeGroup nodes = start(List.of(release, redis, release), Presets.cluster(2_000, OPTIONS));
+        NodeGroup cairn = nodes.without(nodes.get(1));
+        cairn.configure("cluster-bus-port-protected-mode", "no"); // Redis cannot log in, so it joins only this way.
         Cluster.create(nodes, 2);
-        upgradeAndGoBack(nodes.without(nodes.get(1)), release);
+        cairn.configure("cluster-bus-port-protected-mode", "yes");
+        upgradeAndGoBack(cairn, release);
     }
 
     /** Release 2.0 has recorded each certificate as a login, and asks for none over TLS. */
