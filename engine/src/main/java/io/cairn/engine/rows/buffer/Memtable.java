@@ -37,9 +37,14 @@ public final class Memtable {
     /** Creates a memtable that is full at {@code bytesMax}, sized for as many keys as the previous one. */
     Memtable(long bytesMax, @Nullable Memtable previous) {
         this.bytesMax = bytesMax;
-        this.records = new Records(bytesMax + bytesMax / 4);
+        this.records = new Records(directBytes(bytesMax));
         Arrays.setAll(
                 tables, at -> new Table(FAMILIES[at], records, previous == null ? 0 : previous.tables[at].size()));
+    }
+
+    /** The off-heap memory of a memtable with this limit, which the batches in progress may exceed. */
+    static long directBytes(long bytesMax) {
+        return bytesMax + bytesMax / 4;
     }
 
     public Table table(Family family) {

@@ -154,8 +154,14 @@ public final class WriteBuffer {
         journaledFrame = lastFrame;
         memtables.active.records.seal();
         updateFillLevel();
+        Chunks.reserve(chunks());
         flusher.start();
         journalWriter.start();
+    }
+
+    /** The chunks of two full memtables, and those that are allocated in advance for a frame. */
+    private int chunks() {
+        return Math.toIntExact((2 * Memtable.directBytes(memtableBytes) + frameBytes) / Chunks.BYTES + 2);
     }
 
     /** Refuses a frame if the journal is far larger than two memtables, as after a reduction of the memory budget. */
@@ -764,6 +770,9 @@ public final class WriteBuffer {
 
     /** Stops the threads without flushing. The most recent rows may be missing from the journal. */
     public void close() {
+        if (!closed) {
+            Chunks.reserve(-chunks());
+        }
         closed = true;
         for (Thread thread : List.of(flusher, journalWriter)) {
             LockSupport.unpark(thread);
