@@ -21,6 +21,9 @@ public interface Overwrites {
     /** Reports an overwrite that has used the real head of the key with this hash. */
     void usedHead(int hash);
 
+    /** Counts a SET that a replay has applied without a read. After a promotion, it would need the table for that. */
+    void replayedUnread();
+
     /**
      * Takes one step in building, resizing or releasing the table, and returns whether another is due. Call it about once
      * per second.

@@ -528,7 +528,11 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
      *     known without a read
      */
     public boolean assume(int db, byte[] key, OldString stored) {
-        return !isExclusive() && assume(db, key, stored.placeholder());
+        boolean isAssumed = !isExclusive() && assume(db, key, stored.placeholder());
+        if (isAssumed && current().store() instanceof DiskStore disk) {
+            disk.overwrites().replayedUnread();
+        }
+        return isAssumed;
     }
 
     /**

@@ -287,7 +287,6 @@ public final class ColdKeys {
 
     public void assumesHead() {
         valueFirst.forget();
-        overwrites.replayedUnread();
     }
 
     public Overwrites overwrites() {

@@ -117,8 +117,8 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
         }
     }
 
-    /** Counts a write that a replay has applied without a read. After a promotion, it would need the table for that. */
-    void replayedUnread() {
+    @Override
+    public void replayedUnread() {
         replayed.increment();
     }
 

@@ -197,7 +197,7 @@ class OverwritesTest {
     @Test
     void aReplicaBuildsItForTheWritesThatItsHintsHaveSpared() {
         fill(10, 0);
-        IntStream.range(0, 20).forEach(any -> store.assumesHead());
+        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
         maintain();
         assertEquals(KEYS, known());
     }
@@ -211,7 +211,7 @@ class OverwritesTest {
                 () -> {
                     while (!isDone.get()) {
                         store.overwrites().maintain(0, 0);
-                        IntStream.range(0, 20).forEach(any -> store.assumesHead());
+                        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
                         maintain();
                         for (int flushes = 0; flushes < 3 && !isDone.get(); flushes++) {
                             store.flush();
