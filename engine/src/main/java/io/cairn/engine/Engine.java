@@ -113,6 +113,8 @@ public final class Engine implements Closeable {
                 janitor.freeSpace()::sufficesForPrimary,
                 CommitLog::isSyncing);
         context.admission().capacity(this::capacityBytes);
+        context.phases().recovering(true);
+        context.phases().applyingCheck(applier::isApplying);
     }
 
     private long capacityBytes() {
@@ -182,14 +184,15 @@ public final class Engine implements Closeable {
         if (stop != null) {
             applier.stop(stop.command(), stop.reason(), stop.preventsPromotion());
         }
+        context.phases().recovering(false);
     }
 
     /** Starts the background work: expiry, garbage collection, WAL retention, free-space monitoring and the applier. */
     public void start() {
+        keyspace().refillCaches(context.phases()::priorities);
         janitor.start();
         applier.start();
         reopener.start();
-        keyspace().refillCaches();
     }
 
     // ---- components

@@ -267,7 +267,7 @@ final class KeyspaceReplacer {
             LOG.info("the old keyspace did not close cleanly after it was replaced reason=\"{}\"", e.getMessage());
         }
         try {
-            next.keyspace().refillCaches();
+            next.keyspace().refillCaches(context.phases()::priorities);
             context.steps().at(Step.BEFORE_DELETE);
             data.moveReplaced(next.name());
             data.delete(old.name());

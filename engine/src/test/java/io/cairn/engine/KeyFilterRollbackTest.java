@@ -74,7 +74,7 @@ class KeyFilterRollbackTest {
 
     private static List<String> passingKeys(Engine engine) throws InterruptedException {
         RocksRowStore store = (RocksRowStore) engine.keyspace().store();
-        engine.keyspace().refillCaches();
+        engine.keyspace().refillCaches(engine.context().phases()::priorities);
         store.flush();
         while (store.keyFilterState() == KeyFilterState.BUILDING) {
             Thread.sleep(1);

@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.state.WriteAdmission;
 import io.cairn.engine.keyspace.state.WriteAdmission.Writer;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.KeyUsage;
+import io.cairn.engine.rows.Phase;
 import io.cairn.engine.rows.StoreFullException;
 import io.cairn.platform.time.Clock;
 import io.cairn.platform.time.Stopwatch;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Schedules the background tasks of an engine. Each has its own thread, so that time-critical work never waits for long-running
- * work.
+ * work. The optional ones obey the {@link io.cairn.engine.keyspace.state.PhaseTracker}.
  *
  * <ul>
  *   <li>{@code free-space} monitors free disk space and refuses writes when it is too low. It runs ten times per second
@@ -114,8 +115,9 @@ public final class Janitor {
         Task checks = new Task("reference-check", () -> ReferenceCheck.ROUND_MILLIS, context, references::runOnce);
         watch = new Task("free-space", this::delayMillis, context, this::checkAndWake);
         Task reviews = new Task("cache-review", () -> IDLE_MILLIS, context, this::reviewCaches);
+        reviews.thread.pendingWhile(() -> context.phases().priorities().phase() == Phase.WARMING);
         Task compactions = new Task("compaction", () -> IDLE_MILLIS, context, this::compact);
-        scrubber = new Scrubber(data, active, options.clock());
+        scrubber = new Scrubber(data, active, options.clock(), context.phases());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
         purge = new Purge(

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * that data's rows or expiry entry behind, or has made a count wrong. Nothing else would reveal it, because the key then
  * equals the primary's.
  *
- * <p>It checks the counts and references in a checkpoint, five to ten minutes after the replay has trusted a short
+ * <p>It checks the counts and references in a checkpoint, within five minutes after the node has caught up by trusting a short
  * string, at most once per day or start, and with at most a quarter of a core. A finding counts as a contradicted hint.
  *
  * <p>It runs only if the disk has twice {@code min-free-disk-bytes} free. The hints for SETs do not cause a check.
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p><i>Confined to the {@code reference-check} thread.</i>
  */
 final class ReferenceCheck {
-    /** A check begins in the second round that finds it necessary, so that it rarely competes with catching up. */
+
     static final long ROUND_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(ReferenceCheck.class);
@@ -51,7 +51,7 @@ final class ReferenceCheck {
     private final EngineContext context;
     private final DataDirectory data;
     private final BooleanSupplier mustStop;
-    private boolean wasNecessary;
+
     private long nextMillis = Long.MIN_VALUE;
     private long workBeganNanos;
     private int checks;
@@ -70,8 +70,9 @@ final class ReferenceCheck {
         long writes =
                 hints == null || hints.isContradicted() ? 0 : hints.unchecked().count();
         long nowMillis = context.clock().monotonicMillis();
-        boolean isDue = wasNecessary && writes > 0 && nowMillis >= nextMillis;
-        wasNecessary = writes > 0;
+        boolean isDue = writes > 0
+                && nowMillis >= nextMillis
+                && !context.phases().priorities().defersUpkeep();
         if (hints != null && isDue && !mustStop(keyspace) && context.awaitBatches(BATCHES_MILLIS)) {
             nextMillis = nowMillis + RETRY_MILLIS;
             try {

@@ -3,6 +3,7 @@ package io.cairn.engine.maintenance;
 import io.cairn.engine.directory.ActiveGeneration;
 import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.Generation;
+import io.cairn.engine.keyspace.state.PhaseTracker;
 import io.cairn.platform.time.Clock;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -25,7 +26,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It reads with direct I/O where the file system has it, so that it verifies the disk and not the page cache.
  *
- * <p>The first scrub begins ten minutes after the first start or a full resync.
+ * <p>The first scrub begins ten minutes after the first start or a full resync. A scrub that no operator has requested
+ * waits while the phase defers upkeep.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -67,12 +69,13 @@ public final class Scrubber {
     private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
     private static final long IDLE_MILLIS = 1000;
 
-    /** The first scrub of a generation waits this long, so that it does not compete with warming the caches. */
+    /** The first scrub of a generation waits this long, because its files have just been written. */
     private static final long FIRST_DELAY_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final DataDirectory data;
     private final ActiveGeneration active;
     private final Clock clock;
+    private final PhaseTracker phases;
     private final AtomicBoolean isRequested = new AtomicBoolean();
     private final AtomicLong verifiedBytes = new AtomicLong();
     private final AtomicLong rewrittenFiles = new AtomicLong();
@@ -89,11 +92,13 @@ public final class Scrubber {
     private @Nullable Queue<LongSupplier> remainingDerived;
     private long openedMillis; // monotonic, like the next field
     private boolean isMetadataDue;
+    private boolean isManual;
     private long verifiedMillis;
     private long lastBytes;
     private long minBytesPerSecond;
 
-    Scrubber(DataDirectory data, ActiveGeneration active, Clock clock) {
+    Scrubber(DataDirectory data, ActiveGeneration active, Clock clock, PhaseTracker phases) {
+        this.phases = phases;
         this.data = data;
         this.active = active;
         this.clock = clock;
@@ -158,7 +163,7 @@ public final class Scrubber {
     boolean runOnce() throws IOException {
         ScrubbedFiles current = currentFiles();
         current.refresh();
-        if (!state.isInProgress() && (isRequested.get() || (isDue() && current.totalBytes() > 0))) {
+        if (!state.isInProgress() && (isRequested.get() || (isDue() && !isDeferred() && current.totalBytes() > 0))) {
             LOG.info("scrub started bytes={}", current.totalBytes());
             state = state.started(clock.wallMillis());
             isMetadataDue = true;
@@ -173,8 +178,8 @@ public final class Scrubber {
             isMetadataDue = false; // only now, so that the next call repeats a pass that has failed
         }
         if (state.isInProgress()) {
-            isRequested.set(false);
-            if (pauseMillis() <= 0) {
+            isManual |= isRequested.getAndSet(false);
+            if (pauseMillis() <= 0 && !isDeferred()) {
                 verifyNext(current);
             }
         }
@@ -184,7 +189,11 @@ public final class Scrubber {
             saved = next;
         }
         current.bypassCorruptSegments();
-        return state.isInProgress() && pauseMillis() <= 0;
+        return state.isInProgress() && pauseMillis() <= 0 && !isDeferred();
+    }
+
+    private boolean isDeferred() {
+        return !isManual && phases.priorities().defersUpkeep();
     }
 
     private ScrubbedFiles currentFiles() throws IOException {
@@ -200,6 +209,7 @@ public final class Scrubber {
         state.corrupt().forEach(opened::restore);
         saved = state;
         remaining = null;
+        isManual = false;
         openedMillis = clock.monotonicMillis();
         verifiedMillis = openedMillis;
         lastBytes = 0;
@@ -249,6 +259,7 @@ public final class Scrubber {
             remaining = null;
             lastBytes = 0;
             state = state.completed(clock.wallMillis());
+            isManual = false;
             LOG.info("scrub completed corrupt_files={}", current.corrupt().size());
             return;
         }

@@ -55,13 +55,16 @@ final class TtlStatistics {
         return db < known.length ? known[db] : 0;
     }
 
-    /** Returns whether a scan is in progress. */
+    /** Returns whether a scan is in progress, and need not wait. */
     boolean isScanning() {
-        return isScanning;
+        return isScanning && !context.phases().priorities().defersUpkeep();
     }
 
-    /** Continues the scan, or starts one if the pause is over. */
+    /** Continues the scan, or starts one if the pause is over, unless the phase defers upkeep. */
     void runOnce() {
+        if (context.phases().priorities().defersUpkeep()) {
+            return;
+        }
         long nowMillis = context.clock().monotonicMillis();
         long written = context.keyspace().state().offset();
         if (!isScanning) {

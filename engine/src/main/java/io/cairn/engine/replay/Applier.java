@@ -35,8 +35,7 @@ import org.slf4j.LoggerFactory;
  * instead, always from the same thread. On a primary the applier is idle.
  *
  * <p>A replica that has diverged does not stop at a later error, because a restart must replay the WAL to the same
- * result. A function library that cannot be loaded is still stored and forwarded. After a start, the refill of the cache
- * yields to a backlog that is short in relation to the number of keys.
+ * result. A function library that cannot be loaded is still stored and forwarded.
  *
  * <p>The engine applies the rest of the WAL before a promotion changes anything. A node whose promotion fails keeps its
  * fences and votes. A candidate that cannot apply the writes that it has fetched becomes a replica, so that another
@@ -161,6 +160,11 @@ public final class Applier {
     /** Returns whether the stream must not be applied now. */
     public boolean isPaused() {
         return pauseCheck.getAsBoolean() && awaiting.get() == 0;
+    }
+
+    /** Returns whether this node is a replica that applies the stream now. */
+    public boolean isApplying() {
+        return !context.primary() && stop == null && !isPaused();
     }
 
     /** Returns where and why the applier stopped, or null if it has not stopped. */

@@ -68,8 +68,11 @@ public interface DiskStore extends RowStore {
     /** The size to which the row cache can grow at present. */
     long rowCacheCapacityBytes();
 
-    /** Makes the refill of the caches nearly stop while a condition holds, during its first seconds. */
-    void refillYieldsWhile(BooleanSupplier condition);
+    /** Makes the optional background work follow a phase. Until then none of it waits. */
+    void obey(Supplier<Priorities> priorities);
+
+    /** Whether the {@linkplain #refillCaches refill} has been started and has not ended. */
+    boolean isRefilling();
 
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
     void touch(RowBatch batch);

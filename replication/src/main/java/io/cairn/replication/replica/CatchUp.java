@@ -1,6 +1,7 @@
 package io.cairn.replication.replica;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.keyspace.state.PhaseTracker;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.OptionalLong;
@@ -60,6 +61,8 @@ public final class CatchUp {
     private volatile long primaryOffset;
     private volatile boolean isFarBehind;
     private volatile boolean isLagging;
+    private volatile boolean hasAnswer; // since the node started as a replica
+    private volatile boolean isLinked;
     private volatile long applyUpTo; // the offset at which the replica started, or ceased to be far behind
     private volatile Sample older = new Sample(0, 0);
     private Sample newer = older;
@@ -72,6 +75,8 @@ public final class CatchUp {
 
     /** Reads whether the node was far behind when it stopped. Call it before the first link starts. */
     public void open() {
+        hasAnswer = !engine.isReplica();
+        engine.context().phases().primaryOffset(() -> !hasAnswer ? PhaseTracker.UNKNOWN : isLinked ? primaryOffset : 0);
         OptionalLong recorded = file.read();
         isFarBehind = recorded.isPresent();
         primaryOffset = recorded.orElse(0);
@@ -127,6 +132,8 @@ public final class CatchUp {
 
     /** Forgets the primary, because this node has been promoted. It must run on the link thread. */
     public void reset() {
+        hasAnswer = true;
+        isLinked = false;
         isFollowing = false;
         isQuerying = false;
         targets.clear();
@@ -150,6 +157,8 @@ public final class CatchUp {
         targets.clear();
         targets.add(new Target(offset, askedMillis));
         primaryOffset = offset;
+        isLinked = true;
+        hasAnswer = true;
         timelyOffset = engine.offset();
         applyUpTo = Math.min(applyUpTo, offset);
         judge(now());
@@ -223,6 +232,12 @@ public final class CatchUp {
     /** Called periodically while the link does not read, and therefore cannot learn how much it lacks. */
     void paused() {
         isLagging |= isOlderThan(LAGGING_MILLIS, now());
+    }
+
+    /** Called when any attempt to connect has ended. Nothing arrives until the next one succeeds. */
+    void unlinked() {
+        isLinked = false;
+        hasAnswer = true;
     }
 
     /** Called when an established link is lost. Without heartbeats, an idle link counts as current until then. */

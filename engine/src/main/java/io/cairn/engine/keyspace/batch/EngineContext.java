@@ -11,6 +11,7 @@ import io.cairn.engine.keyspace.lock.StripeQueue;
 import io.cairn.engine.keyspace.lock.Stripes;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.Keyspace;
+import io.cairn.engine.keyspace.state.PhaseTracker;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.keyspace.state.WriteAdmission;
@@ -55,6 +56,7 @@ public final class EngineContext {
     private final StepObserver steps;
     private final Clock clock;
     private final TaskScheduler scheduler;
+    private final PhaseTracker phases;
     private final Watches watches = new Watches();
     private final CommittedOffset committed = new CommittedOffset();
     private final IndexHooks indexes = new IndexHooks();
@@ -93,6 +95,7 @@ public final class EngineContext {
         this.clock = clock;
         this.scheduler = new TaskScheduler(clock);
         this.steps = steps;
+        this.phases = new PhaseTracker(clock, this::keyspace);
     }
 
     /** Returns the clock of the node. */
@@ -103,6 +106,11 @@ public final class EngineContext {
     /** Returns the scheduler of the node's periodic tasks. */
     public TaskScheduler scheduler() {
         return scheduler;
+    }
+
+    /** Returns the source of the phase, which all optional background work obeys. */
+    public PhaseTracker phases() {
+        return phases;
     }
 
     /** Returns the step observer. */

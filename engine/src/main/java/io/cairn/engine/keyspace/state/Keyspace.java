@@ -5,6 +5,7 @@ import io.cairn.engine.keyspace.hint.HintLog;
 import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.OutcomeUnknownException;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
@@ -55,11 +56,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Keyspace implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Keyspace.class);
-
-    private static final long MIN_BACKLOG_BYTES = 256 << 10;
-
-    /** About one command for every twenty keys. */
-    private static final long SHORT_BACKLOG_BYTES_PER_KEY = 8;
 
     private final RowStore store;
     private final @Nullable DiskStore disk; // the same store, if it is on disk
@@ -276,18 +272,12 @@ public final class Keyspace implements AutoCloseable {
         liveSize.set(size);
     }
 
-    /** Starts warming the store's caches in the background. */
-    public void refillCaches() {
+    /** Starts warming the store's caches in the background, and subjects its optional work to a phase. */
+    public void refillCaches(Supplier<Priorities> priorities) {
         if (disk != null) {
-            disk.refillYieldsWhile(this::hasShortBacklog);
+            disk.obey(priorities);
             disk.refillCaches(MetaRow::versionOfElements);
         }
-    }
-
-    /** For a longer backlog, the scan of the refill is the cheapest way to read its keys. */
-    private boolean hasShortBacklog() {
-        long bytes = lagBytes();
-        return bytes > MIN_BACKLOG_BYTES && bytes < SHORT_BACKLOG_BYTES_PER_KEY * state.allKeys();
     }
 
     /** Returns the WAL, which the memory engine may have disabled. */

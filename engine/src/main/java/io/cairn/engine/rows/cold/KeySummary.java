@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *   <li>A subclass {@linkplain #beginIfDue begins} an empty structure when that is worth a scan. From then on, each flush
  *       applies its rows to it while the write buffer still has them. Readers look at the write buffer first.
  *   <li>A scan adds the older rows in key order. Each {@link Step} opens new cursors, because a cursor keeps compacted files
- *       on disk.
+ *       on disk. No step is taken while the phase defers upkeep.
  *   <li>A scan is abandoned after a failure, and while the store has corrupt files. The next one begins after a delay that
  *       grows if this recurs.
  *   <li>In each {@link #round}, the subclass can {@linkplain #review shrink or release} the structure.
@@ -116,6 +116,11 @@ public abstract class KeySummary {
     /** Releases what is useless, and what the memory pool needs. */
     protected abstract void review();
 
+    /** Whether its scan runs in every phase. */
+    protected boolean isUrgent() {
+        return false;
+    }
+
     /** Returns the scan that is due, if there is one. Flushes must already update its structure. */
     protected abstract @Nullable Scan beginIfDue() throws IOException;
 
@@ -126,6 +131,9 @@ public abstract class KeySummary {
         }
         try {
             review();
+            if (database.priorities().defersUpkeep() && !isUrgent()) {
+                return false;
+            }
             if (scan == null && Stopwatch.nanos() - notBeforeNanos >= 0) {
                 begin();
             }

@@ -99,7 +99,7 @@ final class PointReaderKeeper {
         }
         if (!isNeeded) {
             state = PointReaderState.STORE_FITS_MEMORY;
-        } else if (reader == null && --reviewsUntilRetry < 0) {
+        } else if (reader == null && !database.priorities().defersWarmup() && --reviewsUntilRetry < 0) {
             reader = start();
         }
         if (reader != null) {

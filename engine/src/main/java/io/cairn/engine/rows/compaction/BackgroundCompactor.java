@@ -36,7 +36,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>Each {@link Rewrite}.
  * </ol>
  *
- * <p>Its {@link State} changes as follows. Rewrites run only while it is waiting.
+ * <p>Its {@link State} changes as follows. Rewrites run only while it is waiting. Only a manual compaction runs while the phase
+ * defers upkeep.
  *
  * <pre>
  *   Waiting     -> Automatic   a column family needs a pass, and its PassSchedule allows one
@@ -137,6 +138,9 @@ final class BackgroundCompactor {
     /** Does the work that is due at this monotonic time. */
     void runOnce(long nowMillis, LongSupplier spareBytes) {
         ManualCompaction.Status requested = manual.status();
+        if (database.priorities().defersUpkeep() && !requested.isInProgress() && !(state instanceof Manual)) {
+            return;
+        }
         try {
             findWork(nowMillis);
             if (requested.isInProgress()
@@ -156,14 +160,14 @@ final class BackgroundCompactor {
     }
 
     private void findWork(long nowMillis) {
-        boolean isFirst = !writes.hasChecked();
+
         if (!writes.check(nowMillis)) {
             return;
         }
         if (candidates.isEmpty()) {
             candidates.addAll(inventory.families);
         }
-        if (inventory.listIfDue(nowMillis) && !isFirst) { // the first seconds after a start belong to clients
+        if (inventory.listIfDue(nowMillis)) {
             rewrites.plan(nowMillis, writes.isIdle());
         }
     }

@@ -22,7 +22,7 @@ final class IdleDetector {
         this.writtenBytes = writtenBytes;
     }
 
-    boolean hasChecked() {
+    private boolean hasChecked() {
         return checkedBytes >= 0;
     }
 

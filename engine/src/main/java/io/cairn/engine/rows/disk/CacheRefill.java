@@ -101,7 +101,7 @@ final class CacheRefill {
         }
     }
 
-    private boolean isRunning() {
+    boolean isRunning() {
         Thread running = thread;
         return running != null && running.isAlive();
     }
@@ -136,6 +136,7 @@ final class CacheRefill {
 
     private void prepare(CacheWarmer warmer) {
         cache.takeFreeMemory();
+        WarmupPace.awaitTurn(database);
         if (!fitsCompletely()) {
             warmHotRows(warmer);
             return;

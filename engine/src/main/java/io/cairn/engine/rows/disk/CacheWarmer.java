@@ -14,7 +14,6 @@ import io.cairn.engine.rows.cache.RowCache;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -124,7 +123,7 @@ final class CacheWarmer {
                         writing.unlock();
                     }
                     next = stored.valid() ? stored.key() : null;
-                    LockSupport.parkNanos(this, pace.pauseNanos(family, scanned, rowBytes));
+                    pace.pause(family, scanned, rowBytes);
                 }
             }
         }

@@ -144,6 +144,12 @@ final class KeyFilterKeeper extends KeySummary {
         discardIfUseless();
     }
 
+    /** Without a filter, each new key costs a lookup in the files. */
+    @Override
+    protected boolean isUrgent() {
+        return !filter.isReady() || hasPurgedKeys;
+    }
+
     @Override
     protected @Nullable Scan beginIfDue() throws IOException {
         Scan scan = loadOrBuildIfDue();

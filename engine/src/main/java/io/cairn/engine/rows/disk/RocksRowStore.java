@@ -13,6 +13,7 @@ import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.LoadedKeys;
 import io.cairn.engine.rows.Overwrites;
 import io.cairn.engine.rows.PointReaderState;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowBatch;
@@ -343,8 +344,13 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public void refillYieldsWhile(BooleanSupplier condition) {
-        caches.refillYieldsWhile(condition);
+    public void obey(Supplier<Priorities> priorities) {
+        database.obey(priorities);
+    }
+
+    @Override
+    public boolean isRefilling() {
+        return caches.isRefilling();
     }
 
     @Override

@@ -27,7 +27,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -69,7 +68,6 @@ final class StoreCaches {
     private final CommitListener[] rowCaches;
 
     private final @Nullable CacheRefill refill;
-    private volatile BooleanSupplier refillYields = () -> false;
 
     /** @param writing the lock that every commit holds */
     StoreCaches(
@@ -93,7 +91,7 @@ final class StoreCaches {
                 (family, from, to) -> stored.cursor(family, from, to, ReadMode.DISK_ONCE),
                 buffer,
                 writing,
-                new WarmupPace(database, isDispensable, () -> refillYields.getAsBoolean()));
+                new WarmupPace(database, isDispensable));
         this.refill = rows == null ? null : new CacheRefill(database, compression, directory, rows, warmers);
         this.listeners = present(randomKeys, ranges);
         this.rowCaches = present(metas, collections, elements, nodes); // elements are filled from collections
@@ -222,8 +220,8 @@ final class StoreCaches {
         }
     }
 
-    void refillYieldsWhile(BooleanSupplier condition) {
-        refillYields = condition;
+    boolean isRefilling() {
+        return refill != null && refill.isRunning();
     }
 
     /** Records that clients are using a set, hash or sorted set, which a refill in progress then loads first. */

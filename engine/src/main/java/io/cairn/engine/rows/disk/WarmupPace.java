@@ -3,13 +3,12 @@ package io.cairn.engine.rows.disk;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.cold.KeySummary;
 import io.cairn.engine.rows.rocks.RocksDatabase;
-import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
 
 /**
- * The speed of a cache warm-up. It is unlimited at first, while most requests miss the cache, and later leaves most of the
+ * The speed of a cache warm-up. It is unlimited while upkeep waits for it, and in the normal phase it leaves most of the
  * CPU time to other threads. While clients wait for a slow disk, it leaves them most of that disk's throughput. A scan
  * that busy clients do not need {@linkplain RefillDemand at present} nearly stops.
  *
@@ -19,7 +18,7 @@ final class WarmupPace {
     /** The number of threads that may scan at once. */
     static final int THREADS = 4;
 
-    private static final long FULL_SPEED_NANOS = TimeUnit.SECONDS.toNanos(20);
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long NANOS_PER_ROW = 4000;
     private static final long NANOS_PER_DISPENSABLE_ROW = 100_000;
 
@@ -28,12 +27,8 @@ final class WarmupPace {
 
     private final RocksDatabase database;
     private final Predicate<Family> isDispensable;
-    private final BooleanSupplier yields;
-    private final long startNanos = Stopwatch.nanos();
 
-    /** @param yields whether other work should have the CPUs, which counts only while the speed is unlimited */
-    WarmupPace(RocksDatabase database, Predicate<Family> isDispensable, BooleanSupplier yields) {
-        this.yields = yields;
+    WarmupPace(RocksDatabase database, Predicate<Family> isDispensable) {
         this.isDispensable = isDispensable;
         this.database = database;
     }
@@ -44,19 +39,30 @@ final class WarmupPace {
         return bytes / Math.max(1, database.estimatedRows(family));
     }
 
-    /** How long a thread pauses after it has scanned some rows of the given average size. */
-    long pauseNanos(Family family, int rows, long rowBytes) {
-        if (isDispensable.test(family)
-                || (yields.getAsBoolean() && Stopwatch.nanos() - startNanos < FULL_SPEED_NANOS)) {
-            return rows * NANOS_PER_DISPENSABLE_ROW;
+    /** Waits while the phase defers the warm-up, unless the database is closed. */
+    static void awaitTurn(RocksDatabase database) {
+        while (database.priorities().defersWarmup() && !database.isClosed()) {
+            LockSupport.parkNanos(database, POLL_NANOS);
         }
-        return pauseNanos(
-                rows, rowBytes, Stopwatch.nanos() - startNanos, database.reads().isSlowAndBusy());
     }
 
-    static long pauseNanos(int rows, long rowBytes, long elapsedNanos, boolean yieldsDisk) {
+    /** Pauses a thread that has scanned some rows of the given average size. */
+    void pause(Family family, int rows, long rowBytes) {
+        awaitTurn(database);
+        LockSupport.parkNanos(
+                this,
+                isDispensable.test(family)
+                        ? rows * NANOS_PER_DISPENSABLE_ROW
+                        : pauseNanos(
+                                rows,
+                                rowBytes,
+                                !database.priorities().defersUpkeep(),
+                                database.reads().isSlowAndBusy()));
+    }
+
+    static long pauseNanos(int rows, long rowBytes, boolean yieldsCpu, boolean yieldsDisk) {
         double forDisk = yieldsDisk ? 1e9 * THREADS * rows * rowBytes / KeySummary.YIELDING_BYTES_PER_SECOND : 0;
-        long forCpu = elapsedNanos > FULL_SPEED_NANOS ? rows * NANOS_PER_ROW : 0;
+        long forCpu = yieldsCpu ? rows * NANOS_PER_ROW : 0;
         return Math.min(MAX_PAUSE_NANOS, Math.max(forCpu, (long) forDisk));
     }
 }

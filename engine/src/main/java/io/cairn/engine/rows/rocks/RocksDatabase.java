@@ -7,6 +7,7 @@ import io.cairn.engine.rows.Corruption;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.LargeRows;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
 import io.cairn.engine.rows.RowCursor;
@@ -95,6 +96,7 @@ public final class RocksDatabase {
     private final Map<Family, Listing> listings = new ConcurrentHashMap<>();
     private final ManifestListing manifestListing;
     private volatile Corruption corruption = new Corruption();
+    private volatile Supplier<Priorities> priorities = () -> Priorities.NORMAL;
     private final Map<Family, MutableOptions> options = new ConcurrentHashMap<>();
     private volatile boolean areCompactionsResumed;
     private volatile boolean isCacheHeld;
@@ -232,6 +234,16 @@ public final class RocksDatabase {
 
     public DiskReads reads() {
         return reads;
+    }
+
+    /** Which optional work on this database waits at present. */
+    public Priorities priorities() {
+        return priorities.get();
+    }
+
+    /** Sets the source of {@link #priorities()}. */
+    public void obey(Supplier<Priorities> source) {
+        priorities = source;
     }
 
     public boolean isClosed() {

@@ -8,14 +8,14 @@ class WarmupPaceTest {
     private static final long SECOND = 1_000_000_000;
 
     @Test
-    void pausesOnlyAfterItsFirstSecondsOnADiskThatNoClientWaitsFor() {
-        assertEquals(0, WarmupPace.pauseNanos(250, 100, SECOND, false));
-        assertEquals(SECOND / 1000, WarmupPace.pauseNanos(250, 100, 30 * SECOND, false));
+    void pausesOnlyInTheNormalPhaseOnADiskThatNoClientWaitsFor() {
+        assertEquals(0, WarmupPace.pauseNanos(250, 100, false, false));
+        assertEquals(SECOND / 1000, WarmupPace.pauseNanos(250, 100, true, false));
     }
 
     @Test
     void allThreadsTogetherReadAQuarterOfASmallVolumeWhileClientsWait() {
-        assertEquals(SECOND / 8, WarmupPace.pauseNanos(1024, 1024, 0, true));
-        assertEquals(SECOND, WarmupPace.pauseNanos(4096, 1 << 20, 0, true));
+        assertEquals(SECOND / 8, WarmupPace.pauseNanos(1024, 1024, false, true));
+        assertEquals(SECOND, WarmupPace.pauseNanos(4096, 1 << 20, false, true));
     }
 }

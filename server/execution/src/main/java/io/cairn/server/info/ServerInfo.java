@@ -355,6 +355,8 @@ public final class ServerInfo {
         return new InfoSection("Rows", false, fields -> {
             Keyspace keyspace = context.keyspace();
             fields.add("rows_durable", keyspace.store() instanceof DiskStore ? 1 : 0);
+            fields.add(
+                    "engine_phase", context.phases().priorities().phase().name().toLowerCase(Locale.ROOT));
             Map<String, Long> stats = keyspace.store().stats();
             stats.forEach((name, value) -> fields.add("rows_" + name, value));
             if (keyspace.store() instanceof DiskStore disk) {

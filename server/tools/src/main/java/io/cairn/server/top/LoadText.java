@@ -3,8 +3,10 @@ package io.cairn.server.top;
 import io.cairn.platform.text.Units;
 import io.cairn.server.top.NodeLoad.Summary;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +74,25 @@ final class LoadText {
             add("and %d more nodes", nodes.size() - maxNodes);
         }
         lags(nodes);
+        phases(nodes);
+    }
+
+    /** Names the first node in each phase other than the normal one. */
+    private void phases(List<NodeLoad> nodes) {
+        Map<String, List<String>> addresses = new LinkedHashMap<>();
+        for (NodeLoad node : nodes) {
+            Summary summary = node.summary();
+            if (summary != null && summary.phase() != null && !summary.phase().equals("normal")) {
+                addresses
+                        .computeIfAbsent(summary.phase(), phase -> new ArrayList<>())
+                        .add(node.address());
+            }
+        }
+        addresses.forEach((phase, all) -> add(
+                "Phase of %s%s: %s",
+                Units.shortened(all.getFirst(), ADDRESS_COLUMNS),
+                all.size() == 1 ? "" : " and " + (all.size() - 1) + " more",
+                phase.replace('_', ' ')));
     }
 
     private void lags(List<NodeLoad> nodes) {

@@ -24,11 +24,13 @@ record NodeLoad(
     /**
      * The figures of the whole node. One that is not finite is missing.
      *
+     * @param phase the phase of the engine, or null if the node does not report it
      * @param cpuPercent 100 for one CPU
      * @param applyLagMillis null on a primary
      */
     record Summary(
             String role,
+            @Nullable String phase,
             double seconds,
             double commandsPerSecond,
             double cpuPercent,
@@ -45,6 +47,7 @@ record NodeLoad(
         InfoFields info = interval.after();
         Summary summary = new Summary(
                 info.isPrimary() ? "primary" : "replica",
+                info.has("engine_phase") ? info.text("engine_phase") : null,
                 interval.seconds(),
                 interval.rate("total_commands_processed"),
                 100 * interval.cpus(),
