@@ -335,7 +335,7 @@ final class DiskAccounting {
     private boolean scanKeys(Keyspace keyspace, AccessTable table, IntConsumer hashes) {
         for (byte[] from = SystemRows.EMPTY;
                 !closed && context.accessTable() == table && context.keyspace().store() == keyspace.store(); ) {
-            try (SkippingCursor keys = RowCounter.scan(keyspace.store(), Family.META, from, RowCounter.END)) {
+            try (SkippingCursor keys = RowCounter.scan(keyspace.store(), Family.META, from, SystemRows.upperBound())) {
                 for (int i = 0; i < KEYS_PER_CURSOR && keys.valid(); i++, keys.next()) {
                     hashes.accept(KeyHash.of(MetaKey.namespace(keys.key()), MetaKey.name(keys.key())));
                 }

@@ -120,8 +120,8 @@ public final class Janitor {
         scrubber = new Scrubber(data, active, options.clock(), context.phases());
         Task scrubs = new Task("scrub", scrubber::delayMillis, context, scrubber::runOnce);
         scrubs.thread.pendingWhile(() -> scrubber.status().isInProgress());
-        purge = new Purge(
-                new PurgeRun.Node(data, active, context, collector, retention::committed, () -> closed, () -> {
+        purge = new Purge(new PurgeRun.Node(
+                data, active, context, collector::completion, retention::committed, () -> closed, () -> {
                     garbage.thread.wake();
                     compactions.thread.wake();
                 }));

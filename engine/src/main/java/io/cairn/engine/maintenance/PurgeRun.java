@@ -64,12 +64,17 @@ final class PurgeRun {
     private static final List<Obstacle> DONE = List.of();
     private static final List<Obstacle> UNAPPLIED = brief("unapplied WAL");
 
-    /** The parts of the engine. {@code wake} starts a round of the tasks that collect garbage and compact. */
+    /**
+     * The parts of the engine.
+     *
+     * @param garbageCompletion returns a condition that holds once the present garbage has been collected
+     * @param wake starts a round of the tasks that collect garbage and compact
+     */
     record Node(
             DataDirectory data,
             ActiveGeneration active,
             EngineContext context,
-            Collector collector,
+            Supplier<BooleanSupplier> garbageCompletion,
             LongSupplier committed,
             BooleanSupplier isClosed,
             Runnable wake) {}
@@ -265,7 +270,7 @@ final class PurgeRun {
             return working("check of the rows");
         }
         new OrphanSweep(context, keyspace, node.data().checkpoint("purge"), this::throwIfStopped).run();
-        isCollected = node.collector().completion();
+        isCollected = node.garbageCompletion().get();
         node.wake().run();
         return DONE;
     }

@@ -103,7 +103,7 @@ final class RemnantSweep {
     }
 
     private void scan(byte[] from) {
-        try (RowCursor keys = keyspace.store().cursor(Family.META, from, RowCounter.END, ReadMode.DISK_ONCE)) {
+        try (RowCursor keys = keyspace.store().cursor(Family.META, from, SystemRows.upperBound(), ReadMode.DISK_ONCE)) {
             keys.seekToFirst();
             for (int seen = 0; keys.valid() && seen < KEYS_PER_SCAN; seen++, keys.next()) {
                 if (eraserOf(keys.head()) != null) {

@@ -25,9 +25,6 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the calling thread.</i>
  */
 final class RowCounter {
-    /** Namespaces and versions are not negative. */
-    static final byte[] END = {(byte) 0x80};
-
     private static final List<Family> ELEMENTS = List.of(Family.ROWS, Family.SCORES);
     private static final int ROWS_PER_PART = 4096;
 
@@ -77,7 +74,7 @@ final class RowCounter {
     void addAll() {
         int namespace = -1;
         boolean isFlushed = false;
-        try (SkippingCursor keys = scan(view, Family.META, SystemRows.EMPTY, END)) {
+        try (SkippingCursor keys = scan(view, Family.META, SystemRows.EMPTY, SystemRows.upperBound())) {
             for (; hasRow(keys); keys.next()) {
                 if (MetaKey.namespace(keys.key()) != namespace) {
                     namespace = MetaKey.namespace(keys.key());
@@ -106,7 +103,7 @@ final class RowCounter {
     private void addElements(Family family) {
         long version = -1;
         boolean isGarbage = false;
-        try (SkippingCursor elements = scan(view, family, SystemRows.EMPTY, END)) {
+        try (SkippingCursor elements = scan(view, family, SystemRows.EMPTY, SystemRows.upperBound())) {
             for (; hasRow(elements); elements.next()) {
                 long found = ByteBuffer.wrap(elements.key()).getLong();
                 if (found != version) {

@@ -100,8 +100,8 @@ final class Sweep {
             unseenKeys = eligibleKeys;
             hasSkipped = false;
         }
-        try (SkippingCursor cursor =
-                SkippingCursor.over(keyspace.store(), byExpiry ? Family.EXPIRES : Family.META, hand, RowCounter.END)) {
+        try (SkippingCursor cursor = SkippingCursor.over(
+                keyspace.store(), byExpiry ? Family.EXPIRES : Family.META, hand, SystemRows.upperBound())) {
             for (; cursor.valid(); cursor.next()) {
                 byte[] entry = cursor.key();
                 if (selected.size() == MAX_SELECTED

@@ -41,8 +41,8 @@ final class TemporaryKeys {
     boolean remain() {
         metaKeys.removeIf(metaKey -> !exists(MetaKey.namespace(metaKey), MetaKey.name(metaKey)));
         if (metaKeys.isEmpty() && !hasAll) {
-            try (RowCursor keys =
-                    keyspace.store().cursor(Family.META, SystemRows.EMPTY, RowCounter.END, ReadMode.DISK_ONCE)) {
+            try (RowCursor keys = keyspace.store()
+                    .cursor(Family.META, SystemRows.EMPTY, SystemRows.upperBound(), ReadMode.DISK_ONCE)) {
                 for (keys.seekToFirst(); keys.valid(); ) {
                     int namespace = MetaKey.namespace(keys.key());
                     search(keys, namespace, OF_LOAD, name -> true);

@@ -114,11 +114,11 @@ final class CommandList {
         commands.addAll(parts.saves().commands());
         commands.addAll(parts.backups().commands());
         commands.addAll(parts.search().commands());
-        commands.add(CompactCommand.of(parts));
-        commands.add(SpaceSampleCommand.of(parts));
-        commands.add(LiveExport.command(parts));
+        commands.add(CompactCommand.of(parts.engine(), parts.counters(), parts.accessLog()));
+        commands.add(SpaceSampleCommand.of(parts.engine(), parts.configuration(), parts.table()));
+        commands.add(LiveExport.command(parts.engine(), parts.configuration(), parts.replication(), parts.exports()));
         commands.add(ScrubCommand.of(parts.engine().janitor().scrubber()));
-        commands.add(RepairCommand.of(parts));
+        commands.add(RepairCommand.of(parts.engine(), parts.configuration(), parts.scripts(), parts.replication()));
         commands.addAll(parts.migrate().commands());
         commands.addAll(new MemoryCommands(
                         info.section("Memory"),

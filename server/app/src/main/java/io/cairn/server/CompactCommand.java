@@ -26,15 +26,14 @@ import org.jspecify.annotations.Nullable;
 final class CompactCommand {
     private CompactCommand() {}
 
-    static Command of(Components parts) {
-        return Command.of("compact", -1, call -> compact(call, parts))
+    static Command of(Engine engine, Counters counters, AccessLog accessLog) {
+        return Command.of("compact", -1, call -> compact(call, engine, counters, accessLog))
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE)
                 .group("server")
                 .build();
     }
 
-    private static Reply compact(Call call, Components parts) {
-        Engine engine = parts.engine();
+    private static Reply compact(Call call, Engine engine, Counters counters, AccessLog accessLog) {
         Purge purge = engine.janitor().purge();
         ManualCompaction manual = engine.keyspace().store() instanceof DiskStore store
                 ? store.compactions().manual()
@@ -44,7 +43,7 @@ final class CompactCommand {
                 throw inProgress();
             }
             AuditLog.record(Session.of(call), "COMPACT PURGE");
-            forgetPastCommands(parts.counters(), parts.accessLog());
+            forgetPastCommands(counters, accessLog);
         } else if (call.count() == 2 && call.is(1, "cancel")) {
             if (!purge.cancel() && !require(manual).cancel()) {
                 throw new CommandException("ERR no manual compaction is in progress");

@@ -16,7 +16,9 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
+import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
+import io.cairn.server.replication.ReplicationService;
 import io.cairn.server.session.AuditLog;
 import io.cairn.server.session.Deferral;
 import io.cairn.server.session.Session;
@@ -58,7 +60,9 @@ final class LiveExport implements Suspension {
 
     private static final int LOGGED_PATTERNS = 8;
 
-    private final Components parts;
+    private final Engine engine;
+    private final Configuration configuration;
+    private final ReplicationService replication;
     private final Session session;
     private final ExportRequest request;
     private final @Nullable Predicate<byte[]> isReadable;
@@ -67,14 +71,16 @@ final class LiveExport implements Suspension {
     private @Nullable Rights rights; // confined to the exporting thread once that has started
     private volatile boolean isAbandoned;
 
-    private LiveExport(Components parts, Call call) {
-        this.parts = parts;
+    private LiveExport(Engine engine, Configuration configuration, ReplicationService replication, Call call) {
+        this.engine = engine;
+        this.configuration = configuration;
+        this.replication = replication;
         this.session = Session.of(call);
         this.request = ExportRequest.of(call);
         this.rights = session.account().limits();
         this.isReadable = rights == null ? null : rights.readableKeys("export", call.args());
         this.deferral = new Deferral(this, Call.heapBytes(call.args()) + (long) NAME_OVERHEAD_BYTES * call.count());
-        this.timeoutNanos = TimeUnit.SECONDS.toNanos(parts.configuration().number(Directives.REPL_TIMEOUT));
+        this.timeoutNanos = TimeUnit.SECONDS.toNanos(configuration.number(Directives.REPL_TIMEOUT));
         for (byte[] name : request.keys().names()) {
             if (isReadable != null && !isReadable.test(name)) {
                 throw new CommandException("NOPERM No permissions to access the '" + KeyText.of(name) + "' key");
@@ -82,16 +88,17 @@ final class LiveExport implements Suspension {
         }
     }
 
-    static Command command(Components parts) {
-        return Command.of("export", -2, call -> new LiveExport(parts, call).start())
+    static Command command(
+            Engine engine, Configuration configuration, ReplicationService replication, LiveExports exports) {
+        return Command.of("export", -2, call -> new LiveExport(engine, configuration, replication, call).start(exports))
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.BLOCKING, Flag.WHOLE_KEYSPACE)
                 .categories("-blocking") // +@blocking is meant for BLPOP, and must not reveal all values
                 .group("server")
                 .build();
     }
 
-    private Reply start() {
-        parts.exports().start(() -> session.defer(deferral), this::run);
+    private Reply start(LiveExports exports) {
+        exports.start(() -> session.defer(deferral), this::run);
         List<byte[]> patterns = request.keys().patterns();
         AuditLog.record(
                 session,
@@ -131,7 +138,6 @@ final class LiveExport implements Suspension {
     }
 
     private Exported export() throws IOException {
-        Engine engine = parts.engine();
         awaitEarlierReplies();
         // Closing the stream sends what it has buffered, so that an error reply follows a complete frame.
         try (OutputStream out = new BufferedOutputStream(new ClientOutput(), PART_BYTES);
@@ -145,8 +151,7 @@ final class LiveExport implements Suspension {
             if (checkpoint.state().hasSlots()) {
                 frames.note("the export has only the keys of this node's slots");
             }
-            Exported result =
-                    new KeyExport(engine, parts.configuration(), checkpoint, request, isReadable, frames).run();
+            Exported result = new KeyExport(engine, configuration, checkpoint, request, isReadable, frames).run();
             LOG.info(
                     "exported keys client={} user={} keys={} offset={}",
                     session.address(),
@@ -169,11 +174,11 @@ final class LiveExport implements Suspension {
 
     /** A failover could take back writes that too few replicas have, so none of them may leave the node. */
     private void awaitCommit(AppliedState state) {
-        CommitHorizon horizon = parts.replication().replication().feeds().horizon();
+        CommitHorizon horizon = replication.replication().feeds().horizon();
         if (!await(() -> horizon.forReplicas() >= state.offset())) {
             throw new CommandException("NOREPLICAS the export has writes that too few replicas have confirmed");
         }
-        if (!parts.engine().identity().id().equals(state.identity().id())) {
+        if (!engine.identity().id().equals(state.identity().id())) {
             throw new CommandException("TRYAGAIN the replication ID has changed at the start of the export");
         }
     }

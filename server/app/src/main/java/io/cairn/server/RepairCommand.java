@@ -7,6 +7,9 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
 import io.cairn.server.config.BackupDirectives;
+import io.cairn.server.config.Configuration;
+import io.cairn.server.replication.ReplicationService;
+import io.cairn.server.script.Scripts;
 import java.util.List;
 
 /**
@@ -18,15 +21,19 @@ final class RepairCommand {
     private static final long MIB = 1 << 20;
 
     private final Engine engine;
-    private final Components parts;
+    private final Configuration configuration;
+    private final Scripts scripts;
+    private final ReplicationService replication;
 
-    private RepairCommand(Components parts) {
-        this.engine = parts.engine();
-        this.parts = parts;
+    private RepairCommand(Engine engine, Configuration configuration, Scripts scripts, ReplicationService replication) {
+        this.engine = engine;
+        this.configuration = configuration;
+        this.scripts = scripts;
+        this.replication = replication;
     }
 
-    static Command of(Components parts) {
-        return Command.of("repair", -1, new RepairCommand(parts)::repair)
+    static Command of(Engine engine, Configuration configuration, Scripts scripts, ReplicationService replication) {
+        return Command.of("repair", -1, new RepairCommand(engine, configuration, scripts, replication)::repair)
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE, Flag.OFF_LOOP)
                 .group("server")
                 .build();
@@ -43,7 +50,7 @@ final class RepairCommand {
                 requireNoIntactCopy();
             }
             requireSpace();
-            if (engine.repair().start(() -> parts.scripts().cachedLibraries(engine.context()))) {
+            if (engine.repair().start(() -> scripts.cachedLibraries(engine.context()))) {
                 return Reply.simple("Background repair started");
             }
         }
@@ -69,15 +76,15 @@ final class RepairCommand {
     private void requireNoIntactCopy() {
         String force = " REPAIR FORCE gives up the unreadable keys instead";
         // Even a corrupt peer has the keys, unless the same ones are affected, and it may have replicas of its own.
-        List<String> peers = parts.replication().knownPeers();
+        List<String> peers = replication.knownPeers();
         if (!peers.isEmpty()) {
             throw new CommandException("ERR another node may have an intact copy of the unreadable keys: "
                     + String.join(", ", peers)
                     + ". Fail over to an intact replica, starting it if necessary, or restore a"
                     + " follower's archive; see docs/operate/troubleshooting.md." + force + ", also on the replicas.");
         }
-        if (!parts.configuration().text(BackupDirectives.ARCHIVE_DIR).isEmpty()
-                || !parts.configuration().text(BackupDirectives.ARCHIVE_COMMAND).isEmpty()) {
+        if (!configuration.text(BackupDirectives.ARCHIVE_DIR).isEmpty()
+                || !configuration.text(BackupDirectives.ARCHIVE_COMMAND).isEmpty()) {
             throw new CommandException(
                     "ERR the archive may have an intact copy. Restore it with cairn backup restore." + force + ".");
         }

@@ -17,6 +17,7 @@ import io.cairn.server.command.CommandException;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.Flag;
 import io.cairn.server.command.Reply;
+import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
 import io.cairn.server.session.Session;
 import io.netty.channel.Channel;
@@ -29,6 +30,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -51,21 +53,23 @@ final class SpaceSampleCommand {
 
     private static final byte[][] SCAN = {"scan".getBytes(StandardCharsets.US_ASCII), {'0'}};
 
-    private final Components parts;
     private final Engine engine;
+    private final Configuration configuration;
+    private final Supplier<CommandTable> table;
 
     /** Only one sample is taken at a time, because role changes need the same few threads. */
     private final AtomicBoolean isInProgress = new AtomicBoolean();
 
     private volatile @Nullable Thread flusher;
 
-    private SpaceSampleCommand(Components parts) {
-        this.parts = parts;
-        this.engine = parts.engine();
+    private SpaceSampleCommand(Engine engine, Configuration configuration, Supplier<CommandTable> table) {
+        this.engine = engine;
+        this.configuration = configuration;
+        this.table = table;
     }
 
-    static Command of(Components parts) {
-        return Command.of("spacesample", -1, new SpaceSampleCommand(parts)::run)
+    static Command of(Engine engine, Configuration configuration, Supplier<CommandTable> table) {
+        return Command.of("spacesample", -1, new SpaceSampleCommand(engine, configuration, table)::run)
                 .flags(Flag.ADMIN, Flag.NOSCRIPT, Flag.NO_MULTI, Flag.STALE, Flag.OFF_LOOP)
                 .group("server")
                 .build();
@@ -136,7 +140,7 @@ final class SpaceSampleCommand {
 
     /** ACL rules that were written before this command existed must not let more users see the names of keys. */
     private void requireScan(Session session) {
-        CommandTable.Entry scan = parts.table().get().all().stream()
+        CommandTable.Entry scan = table.get().all().stream()
                 .filter(entry -> entry.command().name().equals("scan"))
                 .findFirst()
                 .orElse(null);
@@ -180,7 +184,7 @@ final class SpaceSampleCommand {
         addField(fields, "unflushed-rows", taken.unflushedRows);
         addField(fields, "garbage-bytes", sample.garbageBytes());
         addField(fields, "unexplained-bytes", sample.unexplainedBytes());
-        engine.directoryUsage(parts.configuration().text(Directives.DBFILENAME))
+        engine.directoryUsage(configuration.text(Directives.DBFILENAME))
                 .forEach((part, bytes) ->
                         addField(fields, part.name().toLowerCase(Locale.ROOT).replace('_', '-') + "-bytes", bytes));
         addField(

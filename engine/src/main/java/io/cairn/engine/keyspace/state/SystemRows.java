@@ -43,6 +43,11 @@ public final class SystemRows {
 
     private SystemRows() {}
 
+    /** Returns a key after the rows of all keys and elements, whose namespaces and versions are not negative. */
+    public static byte[] upperBound() {
+        return new byte[] {(byte) 0x80};
+    }
+
     /** SYSTEM key that marks the keys of some namespaces as copies. */
     public static byte[] copies(int first, int end) {
         return ByteBuffer.allocate(9).put(COPIES).putInt(first).putInt(end).array();
