@@ -1,5 +1,6 @@
 package io.cairn.engine.maintenance;
 
+import io.cairn.engine.eviction.DroppedRows;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.EngineContext;
@@ -19,6 +20,7 @@ import io.cairn.engine.rows.RowRange;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.SplitRow;
+import io.cairn.engine.task.SortedPrefetch;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

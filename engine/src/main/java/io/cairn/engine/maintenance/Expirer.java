@@ -19,6 +19,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.SkippingCursor;
 import io.cairn.engine.rows.WouldBlockException;
+import io.cairn.engine.task.SortedPrefetch;
 import io.cairn.engine.types.hash.Hashes;
 import io.cairn.platform.heap.HeapLimit;
 import io.cairn.platform.time.Stopwatch;

@@ -5,8 +5,9 @@
  * ({@link io.cairn.engine.rows.GapCursor}).
  *
  * <p>It knows nothing about value types, expiry or the WAL, and all of {@code engine} may use it. The subpackages
- * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer}, {@code cache} and
- * {@code compaction} are components of the disk store; {@code bulk} builds the files of a new store.
+ * {@code disk} and {@code memory} are the two implementations; {@code rocks}, {@code buffer}, {@code cache},
+ * {@code compaction} and {@code cold}, which loads uncached keys, are components of the disk store. {@code sst} parses
+ * SST files, {@code aio} reads them asynchronously, and {@code bulk} builds the files of a new store.
  */
 @NullMarked
 package io.cairn.engine.rows;

@@ -13,6 +13,7 @@ import io.cairn.engine.keyspace.batch.CommittableBatch;
 import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.RowStore;
+import io.cairn.engine.task.Task;
 import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.wal.Wal;
 import java.io.IOException;

@@ -1,9 +1,9 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.eviction.Evictor;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
-import io.cairn.engine.maintenance.Evictor;
 import io.cairn.engine.maintenance.Janitor;
 import io.cairn.engine.rows.Refusal;
 import io.cairn.platform.time.Clock;

@@ -1,6 +1,11 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.server.admin.CompactCommand;
+import io.cairn.server.admin.LiveExport;
+import io.cairn.server.admin.RepairCommand;
+import io.cairn.server.admin.ScrubCommand;
+import io.cairn.server.admin.SpaceSampleCommand;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.client.ClusterCommands;
 import io.cairn.server.cluster.client.GroupCommands;

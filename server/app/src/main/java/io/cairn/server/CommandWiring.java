@@ -1,8 +1,9 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
-import io.cairn.engine.maintenance.PurgeSurroundings;
+import io.cairn.engine.purge.PurgeSurroundings;
 import io.cairn.platform.heap.HeapBudget;
+import io.cairn.server.admin.LiveExports;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.cluster.settings.SharedSettings;
 import io.cairn.server.config.Configuration;

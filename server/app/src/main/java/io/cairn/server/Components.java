@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.server.acl.Users;
+import io.cairn.server.admin.LiveExports;
 import io.cairn.server.backup.BackupService;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.cluster.group.GroupService;
@@ -12,7 +13,7 @@ import io.cairn.server.command.connection.AccessLog;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.execution.Pause;
 import io.cairn.server.heap.ClientBudget;
-import io.cairn.server.migration.MigrateCommand;
+import io.cairn.server.keytransfer.MigrateCommand;
 import io.cairn.server.persistence.Loading;
 import io.cairn.server.persistence.SaveCommands;
 import io.cairn.server.pubsub.Broker;

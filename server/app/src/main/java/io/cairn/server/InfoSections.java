@@ -1,9 +1,9 @@
 package io.cairn.server;
 
 import io.cairn.engine.Engine;
+import io.cairn.engine.eviction.DiskEvictor;
 import io.cairn.engine.keyspace.state.AccessTable;
 import io.cairn.engine.keyspace.state.LiveSize;
-import io.cairn.engine.maintenance.DiskEvictor;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.platform.heap.HeapBudget;
 import io.cairn.server.cluster.BusLink;
@@ -20,6 +20,7 @@ import io.cairn.server.info.InfoValues;
 import io.cairn.server.info.MemoryBudgetInfo;
 import io.cairn.server.info.ProcessInfo;
 import io.cairn.server.info.ServerInfo;
+import io.cairn.server.logging.OutputQueue;
 import io.cairn.server.session.Topic;
 import io.cairn.server.tls.CertificateExpiry;
 import io.cairn.server.tls.Tls;

@@ -2,8 +2,8 @@ package io.cairn.server;
 
 import io.cairn.engine.Engine;
 import io.cairn.engine.entry.IndexDefinition;
-import io.cairn.engine.maintenance.PurgeParticipant.Duration;
-import io.cairn.engine.maintenance.PurgeParticipant.Obstacle;
+import io.cairn.engine.purge.PurgeParticipant.Duration;
+import io.cairn.engine.purge.PurgeParticipant.Obstacle;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.server.command.search.SearchEngine;
 import io.cairn.server.config.Configuration;

@@ -3,7 +3,7 @@ package io.cairn.server;
 import io.cairn.engine.Engine;
 import io.cairn.engine.entry.IndexDefinition;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.engine.maintenance.PurgeParticipant.Obstacle;
+import io.cairn.engine.purge.PurgeParticipant.Obstacle;
 import io.cairn.engine.replay.CommandExecutor;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.types.IndexDefinitions;

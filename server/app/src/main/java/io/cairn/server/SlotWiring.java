@@ -14,7 +14,7 @@ import io.cairn.server.cluster.moves.SlotMoves;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
-import io.cairn.server.migration.MigrateCommand;
+import io.cairn.server.keytransfer.MigrateCommand;
 import io.cairn.server.peers.SourceAddress;
 import java.io.IOException;
 import java.util.Objects;

@@ -24,7 +24,7 @@ class PrimariesIT {
         Node node = testbed.add(Program.IN_PROCESS).start();
         ByteArrayOutputStream messages = new ByteArrayOutputStream();
         PrintStream stream = new PrintStream(messages, true, StandardCharsets.UTF_8);
-        ServerAddress server = ServerAddress.of("127.0.0.1", node.port(), new Login());
+        ServerAddress server = ServerAddress.of("127.0.0.1", node.port(), new LoginOptions());
         Primaries primaries = Primaries.discover(server, 0, false, new Console(stream, stream));
         primaries.timeout(5000);
         primaries.close(); // The timeout applies to new connections.

@@ -59,7 +59,7 @@ public final class Monitoring implements Site, AutoCloseable {
     private final Supplier<CommandTable> table;
     private final Configuration configuration;
     private final History history;
-    private final Login login;
+    private final HttpLogin login;
     private final MonitoringPort port;
     private final Map<String, Supplier<Page>> renderers = Map.of(
             "/",
@@ -93,7 +93,7 @@ public final class Monitoring implements Site, AutoCloseable {
         this.counters = counters;
         this.table = table;
         history = new History(counters);
-        login = new Login(users, table, accessLog, counters.clock);
+        login = new HttpLogin(users, table, accessLog, counters.clock);
         renderThread.allowCoreThreadTimeOut(true);
         port = new MonitoringPort(configuration, tls, this, this::eachMinute);
     }

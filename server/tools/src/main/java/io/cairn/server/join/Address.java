@@ -1,7 +1,7 @@
 package io.cairn.server.join;
 
 import io.cairn.server.tool.InfoFields;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -17,14 +17,18 @@ import java.util.regex.Pattern;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The address of a server as the user gives it: {@code HOST:PORT}, or {@code [IPV6]:PORT}. */
-record Address(String host, int port) {
+/**
+ * The address of a server as the user gives it: {@code HOST:PORT}, or {@code [IPV6]:PORT}.
+ *
+ * <p><i>Immutable.</i>
+ */
+public record Address(String host, int port) {
     private static final Pattern SYNTAX =
             Pattern.compile("(?:\\[([0-9a-f:.]+)]|([\\w.-]+|[0-9a-f.]*:[0-9a-f.]*:[0-9a-f:.]*)):([0-9]{1,5})");
     private static final int MAX_PORT = 65_535;
 
     /** Parses an address. An error does not quote it, because a URI may contain a password. */
-    static Address parse(String text) {
+    public static Address parse(String text) {
         Matcher parts = SYNTAX.matcher(text.toLowerCase(Locale.ROOT));
         int port = parts.matches() ? Integer.parseInt(parts.group(3)) : 0;
         if (port < 1 || port > MAX_PORT) {
@@ -34,14 +38,14 @@ record Address(String host, int port) {
     }
 
     /** Runs one command whose reply is a string or an integer. */
-    String call(Login login, String... command) throws IOException {
+    public String call(LoginOptions login, String... command) throws IOException {
         try (ServerSession session = login.connect(host, port)) {
             return session.call(command);
         }
     }
 
     /** Returns the sections of INFO on the node's role, once it has loaded its data. */
-    InfoFields loadedInfo(Login login) throws IOException {
+    InfoFields loadedInfo(LoginOptions login) throws IOException {
         return requireLoaded(call(login, "INFO", "replication", "persistence", "cluster"));
     }
 
@@ -55,14 +59,14 @@ record Address(String host, int port) {
     }
 
     /** Runs one command whose reply alternates between names and values. */
-    Map<String, String> pairs(Login login, String... command) throws IOException {
+    public Map<String, String> pairs(LoginOptions login, String... command) throws IOException {
         try (ServerSession session = login.connect(host, port)) {
             return pairs(session, command);
         }
     }
 
     /** The same on an open session. */
-    static Map<String, String> pairs(ServerSession session, String... command) throws IOException {
+    public static Map<String, String> pairs(ServerSession session, String... command) throws IOException {
         session.send(command);
         List<Object> reply = session.receiveAll();
         Map<String, String> pairs = new HashMap<>();

@@ -4,7 +4,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.InfoFields;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -42,7 +42,7 @@ public final class CheckMembersCommand implements Callable<Integer> {
     private LayoutOptions nodes = new LayoutOptions();
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     /** Creates the command. */
     public CheckMembersCommand(Console console) {

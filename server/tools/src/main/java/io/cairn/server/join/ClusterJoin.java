@@ -3,7 +3,7 @@ package io.cairn.server.join;
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.join.Rounds.Pending;
 import io.cairn.server.tool.ListedNode;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -26,10 +26,12 @@ import java.util.function.Consumer;
  *   <li>A node is forgotten only if it has no slots and another node has taken its place.
  *   <li>A node is reset only if it has no keys and its shard has no slots.
  * </ul>
+ *
+ * <p><i>Confined to the main thread.</i>
  */
-final class ClusterJoin {
+public final class ClusterJoin {
     private final Layout layout;
-    private final Login login;
+    private final LoginOptions login;
     private final Consumer<String> changes;
     private final Survey<NodeView> survey;
 
@@ -38,7 +40,7 @@ final class ClusterJoin {
      *
      * @param changes receives a description of each change of a role or of the membership
      */
-    ClusterJoin(Layout layout, Login login, Consumer<String> changes) throws IOException {
+    public ClusterJoin(Layout layout, LoginOptions login, Consumer<String> changes) throws IOException {
         this.layout = layout;
         this.login = login;
         this.changes = changes;
@@ -60,7 +62,7 @@ final class ClusterJoin {
         }
     }
 
-    Survey<NodeView> survey() {
+    public Survey<NodeView> survey() {
         return survey;
     }
 
@@ -142,7 +144,7 @@ final class ClusterJoin {
     }
 
     /** Moves all nodes towards their places, and returns if all of them are there. */
-    void joinAll() throws IOException {
+    public void joinAll() throws IOException {
         Pending pending = null;
         for (NodeView node : survey.all()) {
             try {
@@ -247,7 +249,7 @@ final class ClusterJoin {
                 && owners.stream().noneMatch(owner -> owner.knows(node));
     }
 
-    void meet(NodeView node, NodeView other) throws IOException {
+    public void meet(NodeView node, NodeView other) throws IOException {
         Address address = other.address();
         change(
                 node,
@@ -258,7 +260,7 @@ final class ClusterJoin {
     }
 
     /** A clause for a message on nodes that do not meet, which is empty unless a node reports refused peers. */
-    String refusals() {
+    public String refusals() {
         return survey.answers().stream()
                 .filter(node -> node.info().has("bus_refused_peers"))
                 .map(node -> "; " + node.address() + " reports refused bus connections with "

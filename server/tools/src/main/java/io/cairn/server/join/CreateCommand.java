@@ -6,7 +6,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.ListedNode;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -68,7 +68,7 @@ public final class CreateCommand implements Callable<Integer> {
     private Rounds rounds = new Rounds();
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     /** Creates the command. */
     public CreateCommand(Console console) {
@@ -195,7 +195,7 @@ public final class CreateCommand implements Callable<Integer> {
     }
 
     /** Returns unless the node is a primary whose replicas do not count yet. */
-    static void requireCounting(NodeView node, int replicas) throws Pending {
+    public static void requireCounting(NodeView node, int replicas) throws Pending {
         if (node.info().has("quorum_state")
                 && (!node.info().text("quorum_state").equals("ok")
                         || node.info().number("quorum_changing") == 1
@@ -207,7 +207,7 @@ public final class CreateCommand implements Callable<Integer> {
     }
 
     /** Returns if all nodes of the shards that can elect their own primary are ready to do so. */
-    static void requireMemberElections(List<NodeView> all) throws Pending {
+    public static void requireMemberElections(List<NodeView> all) throws Pending {
         List<NodeView> primaries = all.stream().filter(NodeView::hasSlots).toList();
         if (primaries.size() >= MIN_VOTERS
                 || !all.stream().allMatch(node -> node.info().has(VOTERS))) {

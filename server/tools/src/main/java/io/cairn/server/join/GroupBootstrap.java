@@ -9,12 +9,14 @@ import java.util.Objects;
 /**
  * Bootstraps a standalone group around the one node that has data, or around the first node. The others must be empty, or
  * replicas, whose data is a copy. {@link ClusterJoin} then adds them.
+ *
+ * <p><i>Confined to the main thread.</i>
  */
-final class GroupBootstrap {
+public final class GroupBootstrap {
     private final Layout layout;
     private final ClusterJoin join;
 
-    GroupBootstrap(Layout layout, ClusterJoin join) {
+    public GroupBootstrap(Layout layout, ClusterJoin join) {
         this.layout = layout;
         this.join = join;
     }
@@ -24,7 +26,7 @@ final class GroupBootstrap {
      *
      * @param mayChange false to only report why no group can be bootstrapped
      */
-    void bootstrapIfNew(boolean mayChange) throws IOException {
+    public void bootstrapIfNew(boolean mayChange) throws IOException {
         if (layout.shards().size() > 1) {
             throw new ToolException("a standalone group has no shards", "put all its nodes on one line");
         }

@@ -1,7 +1,7 @@
 package io.cairn.server.join;
 
 import io.cairn.server.tool.InfoFields;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
@@ -14,8 +14,10 @@ import java.util.Map;
  * Adds an empty node that refuses the login, because its files lack the group's shared passwords. The primary meets it,
  * and the node then follows by itself and receives the users. Until then it is queried as the replication user, which is
  * never shared and so is current in its files.
+ *
+ * <p><i>Confined to the main thread.</i>
  */
-record GroupInvitation(Layout layout, Login login) {
+public record GroupInvitation(Layout layout, LoginOptions login) {
     /** Queries a node. If that must be invited first, it asks for another round. */
     NodeView view(Address node) throws IOException {
         try {
@@ -27,7 +29,7 @@ record GroupInvitation(Layout layout, Login login) {
     }
 
     /** Returns if an invitation is not the remedy for this failure. */
-    void inviteIfRefused(Address node, IOException failure) throws IOException {
+    public void inviteIfRefused(Address node, IOException failure) throws IOException {
         if (!RefusedException.isLoginRefusal(failure)) {
             return;
         }

@@ -3,7 +3,7 @@ package io.cairn.server.join;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -94,7 +94,7 @@ public final class JoinCommand implements Callable<Integer> {
     private Rounds rounds = new Rounds();
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     @Spec
     private CommandSpec spec = CommandSpec.create();

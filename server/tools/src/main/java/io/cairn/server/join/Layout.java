@@ -17,9 +17,11 @@ import picocli.CommandLine.TypeConversionException;
 /**
  * The nodes that should exist, by shard. The first node of a shard is its primary when the shard is new; afterwards
  * failovers decide that.
+ *
+ * <p><i>Immutable.</i>
  */
-record Layout(List<List<Address>> shards) {
-    Layout {
+public record Layout(List<List<Address>> shards) {
+    public Layout {
         Set<Address> seen = new HashSet<>();
         for (List<Address> shard : shards) {
             for (Address node : shard) {
@@ -31,7 +33,7 @@ record Layout(List<List<Address>> shards) {
     }
 
     /** Divides the nodes into shards of consecutive addresses. */
-    static Layout of(List<Address> nodes, int shards) {
+    public static Layout of(List<Address> nodes, int shards) {
         if (shards < 1 || nodes.size() % shards != 0) {
             throw new IllegalArgumentException(
                     nodes.size() + " addresses cannot be divided into " + shards + " shards of equal size");
@@ -60,7 +62,7 @@ record Layout(List<List<Address>> shards) {
         }
     }
 
-    List<Address> nodes() {
+    public List<Address> nodes() {
         return shards.stream().flatMap(List::stream).toList();
     }
 

@@ -4,7 +4,7 @@ import io.cairn.engine.entry.SlotRanges;
 import io.cairn.server.cluster.settings.SettingsLimits;
 import io.cairn.server.tool.InfoFields;
 import io.cairn.server.tool.ListedNode;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ServerSession;
 import io.cairn.server.tool.ToolException;
@@ -16,11 +16,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * What a cluster node reports about itself and the others.
  *
+ * <p><i>Immutable.</i>
+ *
  * @param known all nodes in its CLUSTER NODES, including itself
  * @param info its CLUSTER INFO, and the sections of INFO on replication and keys
  */
-record NodeView(Address address, ListedNode myself, List<ListedNode> known, InfoFields info) {
-    static NodeView of(Address address, Login login) throws IOException {
+public record NodeView(Address address, ListedNode myself, List<ListedNode> known, InfoFields info) {
+    public static NodeView of(Address address, LoginOptions login) throws IOException {
         try (ServerSession session = login.connect(address.host(), address.port())) {
             // This comes first, because a restored node lists the slots of its keys only after it has loaded them.
             InfoFields first = address.requireLoaded(session.call("INFO", "persistence", "cluster"));
@@ -42,7 +44,7 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
     }
 
     /** Runs a subcommand of CLUSTER or GROUP. A generic error means that this view is outdated, so the round is repeated. */
-    void change(Login login, String... subcommand) throws IOException {
+    public void change(LoginOptions login, String... subcommand) throws IOException {
         String[] command = new String[subcommand.length + 1];
         command[0] = info.busCommand();
         System.arraycopy(subcommand, 0, command, 1, subcommand.length);
@@ -61,16 +63,16 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
         return info.isGroup();
     }
 
-    String id() {
+    public String id() {
         return myself.id();
     }
 
     @Nullable
-    ListedNode find(@Nullable String id) {
+    public ListedNode find(@Nullable String id) {
         return known.stream().filter(node -> node.id().equals(id)).findFirst().orElse(null);
     }
 
-    boolean knows(NodeView other) {
+    public boolean knows(NodeView other) {
         return find(other.id()) != null;
     }
 
@@ -87,7 +89,7 @@ record NodeView(Address address, ListedNode myself, List<ListedNode> known, Info
         return info.databases().stream().mapToLong(db -> db.number("keys")).sum();
     }
 
-    boolean hasSlots() {
+    public boolean hasSlots() {
         return !myself.slots().isEmpty();
     }
 

@@ -2,7 +2,7 @@ package io.cairn.server.join;
 
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.InfoFields;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -42,7 +42,7 @@ public final class Peers {
     private Rounds rounds = new Rounds();
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec = CommandSpec.create();

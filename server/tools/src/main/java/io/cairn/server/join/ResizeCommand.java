@@ -6,7 +6,7 @@ import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;
 import io.cairn.server.tool.ListedNode;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.ServerAddress;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -59,7 +59,7 @@ public final class ResizeCommand implements Callable<Integer> {
     private Rounds rounds = new Rounds();
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     private boolean hasStartedMigrating;
 

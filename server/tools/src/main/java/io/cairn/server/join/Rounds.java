@@ -13,10 +13,14 @@ import java.nio.file.FileSystemException;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Option;
 
-/** Repeats a round until it completes or {@code --timeout} has passed, and reports what takes long. */
-final class Rounds {
+/**
+ * Repeats a round until it completes or {@code --timeout} has passed, and reports what takes long.
+ *
+ * <p><i>Confined to the main thread.</i>
+ */
+public final class Rounds {
     /** How long a node has to accept a connection or to reply. */
-    static final long REPLY_MILLIS = 5_000;
+    public static final long REPLY_MILLIS = 5_000;
 
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 1_000;
@@ -31,25 +35,25 @@ final class Rounds {
 
     private long stepMillis = FIRST_PAUSE_MILLIS;
 
-    Rounds() {}
+    public Rounds() {}
 
     /** @param stepMillis the first pause between rounds, and the amount by which it grows */
-    Rounds(long timeoutSeconds, long stepMillis) {
+    public Rounds(long timeoutSeconds, long stepMillis) {
         this.stepMillis = stepMillis;
         this.timeoutSeconds = timeoutSeconds;
     }
 
     /** One attempt. It throws a {@link Pending} or another transient failure if it must be repeated. */
-    interface Round {
+    public interface Round {
         void run() throws IOException, InterruptedException;
     }
 
     /** A round cannot complete yet. */
-    static final class Pending extends IOException {
+    public static final class Pending extends IOException {
         private static final long serialVersionUID = 1;
 
         /** @param condition what the round waits for, such as "node X to answer" */
-        Pending(String condition) {
+        public Pending(String condition) {
             super("waiting for " + condition);
         }
     }
@@ -84,7 +88,7 @@ final class Rounds {
         }
     }
 
-    void repeat(Console console, Round round) throws IOException, InterruptedException {
+    public void repeat(Console console, Round round) throws IOException, InterruptedException {
         long startNanos = Stopwatch.nanos();
         String reported = "";
         for (long pause = stepMillis; ; pause = Math.min(MAX_PAUSE_MILLIS, pause + stepMillis)) {

@@ -2,7 +2,7 @@ package io.cairn.server.join;
 
 import io.cairn.server.join.Rounds.Pending;
 import io.cairn.server.tool.InfoFields;
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import io.cairn.server.tool.RefusedException;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class SentinelJoin {
     }
 
     private final Group group;
-    private final Login login;
+    private final LoginOptions login;
     private final Set<Address> authenticated;
     private final Consumer<String> changes;
     private final Survey<Node> nodes;
@@ -61,7 +61,8 @@ final class SentinelJoin {
      *     process may have given them one that is being replaced
      * @param changes receives a description of each change
      */
-    SentinelJoin(Group group, Login login, Set<Address> authenticated, Consumer<String> changes) throws IOException {
+    SentinelJoin(Group group, LoginOptions login, Set<Address> authenticated, Consumer<String> changes)
+            throws IOException {
         this.authenticated = authenticated;
         this.group = group;
         this.login = login;
@@ -70,7 +71,7 @@ final class SentinelJoin {
         sentinels = new Survey<>(group.sentinels(), sentinel -> ask(sentinel, group.name(), login));
     }
 
-    private static Sentinel ask(Address sentinel, String name, Login login) throws IOException {
+    private static Sentinel ask(Address sentinel, String name, LoginOptions login) throws IOException {
         try {
             return new Sentinel(sentinel, new InfoFields(sentinel.pairs(login, "SENTINEL", "MASTER", name)));
         } catch (RefusedException e) {

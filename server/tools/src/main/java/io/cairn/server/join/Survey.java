@@ -10,17 +10,19 @@ import java.util.Objects;
 /**
  * The answers of some servers to one question. A server that is unreachable has no answer. Any other failure, such as a
  * wrong password, fails the survey, because such a server must not be mistaken for one that is down.
+ *
+ * <p><i>Immutable.</i>
  */
-final class Survey<T> {
+public final class Survey<T> {
     private final Map<Address, T> answers = new LinkedHashMap<>();
     private final Map<Address, IOException> failures = new LinkedHashMap<>();
 
     /** Queries one server. */
-    interface Question<T> {
+    public interface Question<T> {
         T ask(Address server) throws IOException;
     }
 
-    Survey(List<Address> servers, Question<T> question) throws IOException {
+    public Survey(List<Address> servers, Question<T> question) throws IOException {
         for (Address server : servers) {
             try {
                 answers.put(server, question.ask(server));
@@ -34,7 +36,7 @@ final class Survey<T> {
     }
 
     /** The answers that have arrived, in the order of the servers. */
-    List<T> answers() {
+    public List<T> answers() {
         return List.copyOf(answers.values());
     }
 
@@ -65,7 +67,7 @@ final class Survey<T> {
     }
 
     /** The answers of all servers; throws the first failure. */
-    List<T> all() throws IOException {
+    public List<T> all() throws IOException {
         of(failures.keySet());
         return answers();
     }

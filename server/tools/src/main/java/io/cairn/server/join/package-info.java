@@ -1,6 +1,6 @@
 /**
- * The commands that connect and administer running servers: all of {@code cairn group}, {@code cairn cluster create} and
- * {@code resize}, {@code cairn join}, and the checks that precede a restore or the removal of nodes. They keep no state.
+ * Joins running servers into a cluster or a group: {@code cairn join} for one node, {@code cairn cluster create} and
+ * {@code resize} for all of them, and the checks that precede a restore or the removal of nodes. The commands keep no state.
  * Each round surveys the nodes, makes the changes that are safe now, and names what it waits for, so every command can be
  * interrupted, repeated, or run at the same time as another.
  *

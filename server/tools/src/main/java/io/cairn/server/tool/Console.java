@@ -1,6 +1,6 @@
 package io.cairn.server.tool;
 
-import io.cairn.server.Printable;
+import io.cairn.server.logging.Printable;
 import java.io.BufferedReader;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;

@@ -3,7 +3,7 @@ package io.cairn.server.tool;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.threads.TaskScheduler;
 import io.cairn.platform.time.Clock;
-import io.cairn.server.Printable;
+import io.cairn.server.logging.Printable;
 import java.io.PrintStream;
 import java.util.Locale;
 import java.util.function.Supplier;

@@ -39,7 +39,7 @@ public final class ServerAddress {
     private @Nullable Path socket;
 
     @Mixin
-    private Login login = new Login();
+    private LoginOptions login = new LoginOptions();
 
     @Spec
     private @Nullable CommandSpec spec;
@@ -72,7 +72,7 @@ public final class ServerAddress {
     }
 
     /** Selects a server without parsing options. */
-    public static ServerAddress of(String host, int port, Login login) {
+    public static ServerAddress of(String host, int port, LoginOptions login) {
         ServerAddress server = new ServerAddress();
         server.host = host;
         server.port = port;
@@ -86,7 +86,7 @@ public final class ServerAddress {
      * @throws TypeConversionException if the text is neither, or selects a database; it is not quoted, because it may
      *     contain a password
      */
-    public static ServerAddress parse(String text, Login login) throws IOException {
+    public static ServerAddress parse(String text, LoginOptions login) throws IOException {
         boolean isUri = text.contains("://");
         if (isUri || text.matches("[^@/]+:[0-9]+")) {
             ServerUri uri = ServerUri.parse(isUri ? text : "redis://" + text);
@@ -113,7 +113,7 @@ public final class ServerAddress {
     }
 
     /** The credentials and TLS options. */
-    public Login login() {
+    public LoginOptions login() {
         return login;
     }
 

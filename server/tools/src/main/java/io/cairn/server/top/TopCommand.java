@@ -2,7 +2,7 @@ package io.cairn.server.top;
 
 import io.cairn.engine.sizing.Segment;
 import io.cairn.platform.text.Units;
-import io.cairn.server.Printable;
+import io.cairn.server.logging.Printable;
 import io.cairn.server.tool.Console;
 import io.cairn.server.tool.Examples;
 import io.cairn.server.tool.ExitStatus;

@@ -2,7 +2,7 @@ package io.cairn.server.join;
 
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.cairn.server.tool.Login;
+import io.cairn.server.tool.LoginOptions;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,7 +30,7 @@ final class NodeViewTest {
             });
             new Thread(node, "loading-node").start();
             Address address = new Address("127.0.0.1", listener.getLocalPort());
-            assertThrows(Rounds.Pending.class, () -> NodeView.of(address, new Login()));
+            assertThrows(Rounds.Pending.class, () -> NodeView.of(address, new LoginOptions()));
             node.get();
         }
     }

@@ -3,7 +3,7 @@ package io.cairn.server.cluster.login;
 import java.nio.ByteBuffer;
 
 /**
- * A unit of a connection with a {@link Login}: one byte for the type, two big-endian bytes for the length of the body,
+ * A unit of a connection with a {@link BusHandshake}: one byte for the type, two big-endian bytes for the length of the body,
  * and the body. The types are numbered from 1, so a frame cannot be taken for a bus message, which starts with a letter.
  *
  * <p><i>Immutable.</i>

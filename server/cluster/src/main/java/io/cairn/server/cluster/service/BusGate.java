@@ -6,10 +6,10 @@ import io.cairn.server.cluster.bus.MemberNote;
 import io.cairn.server.cluster.bus.MessageReader;
 import io.cairn.server.cluster.bus.MessageReader.NoBusException;
 import io.cairn.server.cluster.bus.MessageWriter;
+import io.cairn.server.cluster.login.BusHandshake;
 import io.cairn.server.cluster.login.BusRefusal;
 import io.cairn.server.cluster.login.Frame;
 import io.cairn.server.cluster.login.FrameReader;
-import io.cairn.server.cluster.login.Login;
 import io.cairn.server.cluster.login.LoginException;
 import io.cairn.server.cluster.login.Side;
 import io.cairn.server.tls.Tls;
@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies {@link BusAdmission} to one connection, and runs its {@link Login}. No message of the peer reaches the state
+ * Applies {@link BusAdmission} to one connection, and runs its {@link BusHandshake}. No message of the peer reaches the state
  * machine before the peer is admitted.
  *
  * <p>A connector does not know yet what its peer is. It therefore asks for a login with a mark in its first PING or MEET,
@@ -59,7 +59,7 @@ final class BusGate {
     private final List<ByteBuffer> held = new ArrayList<>();
     private final AtomicLong heldBytes = new AtomicLong();
     private State state = State.OPENING;
-    private @Nullable Login login;
+    private @Nullable BusHandshake login;
     private @Nullable ByteBuffer opener;
     private boolean isHolding;
     private boolean hasLoggedIn;
@@ -147,7 +147,7 @@ final class BusGate {
                 }
                 beginLogin();
             }
-            Login.Peer peer = login().receive(frame);
+            BusHandshake.Peer peer = login().receive(frame);
             if (peer != null) {
                 endLogin(peer);
             }
@@ -157,14 +157,14 @@ final class BusGate {
     private void beginLogin() {
         state = State.LOGGING_IN;
         isFramed = true;
-        login = new Login(
+        login = new BusHandshake(
                 side,
                 admission.control().topology().myself().id(),
                 admission.passwords(),
                 frame -> channel.writeAndFlush(Unpooled.wrappedBuffer(frame.encode())));
     }
 
-    private void endLogin(Login.Peer peer) {
+    private void endLogin(BusHandshake.Peer peer) {
         hasLoggedIn |= peer.hasProved();
         if (!refuses(refusalOf(peer.id()))) {
             login().admit();
@@ -206,7 +206,7 @@ final class BusGate {
 
     /** Returns whether a peer that has logged in here can also do so on the connections that it opens. */
     private boolean canAlwaysLogIn() {
-        return !hasCertificate || hasTrustedCertificate || peerProtocol >= Login.TLS_PROTOCOL;
+        return !hasCertificate || hasTrustedCertificate || peerProtocol >= BusHandshake.TLS_PROTOCOL;
     }
 
     /** Returns whether the messages of this sender will be admitted, so that large ones are worth their memory. */
@@ -266,7 +266,7 @@ final class BusGate {
     }
 
     private boolean knowsLogin() {
-        return peerProtocol >= Login.PROTOCOL;
+        return peerProtocol >= BusHandshake.PROTOCOL;
     }
 
     private boolean isLocal() {
@@ -277,7 +277,7 @@ final class BusGate {
         return remote.getAddress().getHostAddress() + ":" + peerBusPort;
     }
 
-    private Login login() {
+    private BusHandshake login() {
         return Objects.requireNonNull(login, "the connection has no login");
     }
 }

@@ -4,7 +4,7 @@ import io.cairn.server.acl.Account;
 import io.cairn.server.acl.PasswordHash;
 import io.cairn.server.acl.User;
 import io.cairn.server.acl.Users;
-import io.cairn.server.cluster.login.Login;
+import io.cairn.server.cluster.login.BusHandshake;
 import io.cairn.server.config.ClusterDirectives;
 import io.cairn.server.config.Configuration;
 import io.cairn.server.config.Directives;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p><i>Thread-safe.</i>
  */
-record BusPasswords(Configuration configuration, Users users) implements Login.Passwords {
+record BusPasswords(Configuration configuration, Users users) implements BusHandshake.Passwords {
     @Override
     public String user() {
         String name = configuration.text(Directives.MASTERUSER);

@@ -15,7 +15,7 @@ import io.cairn.server.cluster.bus.Header;
 import io.cairn.server.cluster.bus.MemberNote;
 import io.cairn.server.cluster.bus.MessageReader;
 import io.cairn.server.cluster.bus.MessageWriter;
-import io.cairn.server.cluster.login.Login;
+import io.cairn.server.cluster.login.BusHandshake;
 import io.cairn.server.cluster.login.LoginException;
 import io.cairn.server.cluster.login.Side;
 import io.cairn.server.cluster.node.NodeControl;
@@ -115,7 +115,20 @@ class BusGateIT {
 
     private static Header header(String sender) {
         return new Header(
-                sender, 0, 0, 0, new BitSet(), null, "", 7000, 0, 17_000, Set.of(), false, Set.of(), Login.PROTOCOL);
+                sender,
+                0,
+                0,
+                0,
+                new BitSet(),
+                null,
+                "",
+                7000,
+                0,
+                17_000,
+                Set.of(),
+                false,
+                Set.of(),
+                BusHandshake.PROTOCOL);
     }
 
     private static ByteBuffer meet(String sender) {

@@ -1,6 +1,6 @@
 package io.cairn.server.rdb.report;
 
-import io.cairn.server.Printable;
+import io.cairn.server.logging.Printable;
 import io.cairn.server.rdb.report.Treemap.Box;
 import io.cairn.server.stats.PrefixTree.Prefix;
 import java.util.ArrayList;
