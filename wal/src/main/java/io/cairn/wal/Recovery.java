@@ -75,17 +75,20 @@ final class Recovery {
      */
     static Recovery examine(Directory directory, WalState state, String bootId, long neededFrom) throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
-        recovery.examine(neededFrom);
+        recovery.examine(neededFrom, false);
         return recovery;
     }
 
-    /** Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. */
+    /**
+     * Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. Unless a reboot may
+     * have torn them, the records before {@code neededFrom} are left to {@link SegmentChecks}.
+     */
     static Recovery examineNeeded(Directory directory, WalState state, String bootId, long neededFrom)
             throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
         while (true) {
             try {
-                recovery.examine(neededFrom);
+                recovery.examine(neededFrom, recovery.sameBoot || recovery.closedCleanly());
                 return recovery;
             } catch (CorruptWalException e) {
                 long after = recovery.positionAfter(e.file());
@@ -98,11 +101,11 @@ final class Recovery {
         }
     }
 
-    private void examine(long neededFrom) throws IOException {
+    private void examine(long neededFrom, boolean skipsUnneeded) throws IOException {
         if (state.status() == WalState.Status.CREATING) {
             examineUnfinishedCreation();
         } else {
-            examineChain(neededFrom);
+            examineChain(neededFrom, skipsUnneeded ? neededFrom : start);
         }
     }
 
@@ -157,7 +160,7 @@ final class Recovery {
         }
     }
 
-    private void examineChain(long neededFrom) throws IOException {
+    private void examineChain(long neededFrom, long skippedTo) throws IOException {
         SortedSet<Long> bases = bases(names).tailSet(start);
         SortedSet<Long> left = withoutDeletedFront(bases);
         long leftFrom = !left.isEmpty() ? left.first() : closedCleanly() ? state.durable() : Long.MAX_VALUE;
@@ -168,7 +171,7 @@ final class Recovery {
         }
         List<SegmentScan> scans = new ArrayList<>();
         for (long base : bases) {
-            SegmentScan scan = SegmentScan.of(directory, names, base);
+            SegmentScan scan = SegmentScan.of(directory, names, base, skippedTo);
             scans.add(scan);
             proven = Math.max(proven, scan.proven());
         }

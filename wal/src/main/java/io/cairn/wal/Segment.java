@@ -100,8 +100,7 @@ final class Segment {
         segment.lastMillis = scan.lastMillis();
         segment.sealed = scan.sealed();
         segment.end = scan.end();
-        // Recovery checks only the footer of a sealed segment, not its records.
-        segment.checkedFrom = scan.sealed() ? scan.end() : scan.base();
+        segment.checkedFrom = scan.checkedFrom();
         if (!scan.sealed()) {
             segment.data = directory.openWrite(SideFormat.logName(scan.base()));
             segment.side = directory.openWrite(SideFormat.sideName(scan.base()));

@@ -9,8 +9,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lazily verifies the checksums of segments that were written before this process started. Each segment is verified
- * once, before it is first read.
+ * Lazily verifies the checksums of the records that recovery has not read. Each record is verified once, before it is
+ * first read.
  *
  * <p>Only one segment is verified at a time, and no other lock is held meanwhile.
  *
@@ -62,7 +62,7 @@ final class SegmentChecks {
                 first = entries.end();
             }
             RecordBuffer records = new RecordBuffer(log);
-            for (long position = first; index < segment.entries(); index++) {
+            for (long position = first; !segment.isChecked(position); index++) {
                 entries.entry(index);
                 long length = entries.end() - position;
                 switch (records.find(position - segment.base(), length, entries.checksum())) {
@@ -92,7 +92,7 @@ final class SegmentChecks {
                     throw new CorruptWalException(names.get(0), records.end(), "a record is corrupt or missing");
                 }
             }
-            if (isSealed && !SegmentScan.of(files, names, base).sealed()) {
+            if (isSealed && !SegmentScan.of(files, names, base, base).sealed()) {
                 throw new CorruptWalException(names.get(1), end, "the footer is corrupt");
             }
             return end - base;

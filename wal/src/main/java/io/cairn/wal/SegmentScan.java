@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
  * The result of scanning the two files of a segment during recovery.
  *
  * <p>For a sealed segment only the file lengths and the footer are checked, so opening a long WAL costs a few reads per
- * segment. For other segments the checksum of every record is verified.
+ * segment. For other segments the checksum of every record is verified, except for those that the caller asks to skip.
  *
  * <p><i>Immutable.</i>
  *
  * @param header the side file's header; null if it is invalid, in which case there are no entries
  * @param sealed whether the side file ends with a footer
+ * @param checkedFrom position from which the records have been verified
  * @param end position after the last valid record
  * @param entries number of valid records
  * @param lastDb database selected in the stream after the last valid record
@@ -28,6 +29,7 @@ record SegmentScan(
         long base,
         SideFormat.@Nullable Header header,
         boolean sealed,
+        long checkedFrom,
         long end,
         long entries,
         int lastDb,
@@ -73,7 +75,8 @@ record SegmentScan(
         return corruption != null && corruption.kind() == Kind.HALF_MISSING;
     }
 
-    static SegmentScan of(Directory directory, List<String> names, long base) throws IOException {
+    /** @param skippedTo the records of an unsealed segment that end before this position are not read */
+    static SegmentScan of(Directory directory, List<String> names, long base, long skippedTo) throws IOException {
         String log = SideFormat.logName(base);
         String side = SideFormat.sideName(base);
         if (!names.contains(side)) {
@@ -103,13 +106,15 @@ record SegmentScan(
                 if (last > 0 && tail.slot(last) && tail.isFooter()) {
                     return sealed(header, tail, sideSize, logFile);
                 }
-                return new Unsealed(header, sideFile, logFile).scan(sideSize);
+                Unsealed unsealed = new Unsealed(header, sideFile, logFile);
+                unsealed.skipTo(skippedTo, last + 1);
+                return unsealed.scan(sideSize);
             }
         }
     }
 
     private static SegmentScan withoutHeader(long base, Kind kind, String file, String reason, long proven) {
-        return new SegmentScan(base, null, false, base, 0, -1, 0, proven, new Corruption(kind, file, reason));
+        return new SegmentScan(base, null, false, base, base, 0, -1, 0, proven, new Corruption(kind, file, reason));
     }
 
     /**
@@ -146,7 +151,7 @@ record SegmentScan(
         if (tail.end() != end) {
             throw new CorruptWalException(side, base, "footer has end " + end + ", last entry " + tail.end());
         }
-        return new SegmentScan(base, header, true, end, entries, tail.db(), tail.millis(), end, null);
+        return new SegmentScan(base, header, true, end, end, entries, tail.db(), tail.millis(), end, null);
     }
 
     /** Scans a segment without a footer, record by record. */
@@ -173,7 +178,36 @@ record SegmentScan(
             this.millis = header.millis();
         }
 
+        /**
+         * Skips the records that end before a position. The last record is never skipped, and nothing is if the entries
+         * or the length of the file are inconsistent, so that the scan finds and describes the defect.
+         */
+        void skipTo(long position, long slots) throws IOException {
+            if (position <= header.base() || slots < 2) {
+                return;
+            }
+            SideReader search = new SideReader(sideFile, header.base(), 1);
+            long skipped;
+            try {
+                skipped = search.search(position, slots - 1);
+                if (skipped == 0) {
+                    return;
+                }
+                search.entry(skipped - 1);
+            } catch (CorruptWalException e) {
+                return;
+            }
+            if (search.end() > header.base() && search.end() - header.base() <= log.size()) {
+                entries = skipped;
+                end = search.end();
+                db = search.db();
+                millis = search.millis();
+                proven = search.durable();
+            }
+        }
+
         SegmentScan scan(long sideSize) throws IOException {
+            long checkedFrom = end;
             Corruption corruption = null;
             while (corruption == null && side.slot(entries)) {
                 corruption = next();
@@ -185,7 +219,8 @@ record SegmentScan(
             } else if (log.size() > end - header.base()) {
                 corruption = new Corruption(Kind.EXTRA_BYTES, log.name(), "bytes follow the last record");
             }
-            return new SegmentScan(header.base(), header, false, end, entries, db, millis, proven, corruption);
+            return new SegmentScan(
+                    header.base(), header, false, checkedFrom, end, entries, db, millis, proven, corruption);
         }
 
         private @Nullable Corruption next() throws IOException {
