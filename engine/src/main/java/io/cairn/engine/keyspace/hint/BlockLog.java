@@ -102,7 +102,7 @@ public final class BlockLog<B extends BlockLog.Block> {
             B block = decoder.apply(files.read(number));
             return block != null && isOfWal(block) ? block : null;
         } catch (IOException e) {
-            if (number >= files.first()) {
+            if (!files.isDiscarded(number)) {
                 failed(e);
             }
             return null;

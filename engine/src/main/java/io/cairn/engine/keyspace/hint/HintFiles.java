@@ -25,6 +25,7 @@ final class HintFiles {
     private final int blockBytes;
     private volatile long first;
     private volatile long next;
+    private volatile long discardedTo;
 
     /** @param prefix precedes the number in the name of each file */
     HintFiles(Path directory, String prefix, int blockBytes) {
@@ -72,6 +73,11 @@ final class HintFiles {
         return next;
     }
 
+    /** Whether a block may be missing because its file is being deleted or has been. */
+    boolean isDiscarded(long number) {
+        return number < Math.max(first, discardedTo);
+    }
+
     byte[] read(long number) throws IOException {
         byte[] block = new byte[blockBytes];
         try (RandomAccessFile file = new RandomAccessFile(file(number).toFile(), "r")) {
@@ -116,12 +122,14 @@ final class HintFiles {
 
     /** Skips the unwritten blocks of the oldest file, so that it can be deleted. It counts as an append. */
     void completeOldest() {
+        discardedTo = first + FILE_BLOCKS;
         next = Math.max(next, first + FILE_BLOCKS);
     }
 
     /** Deletes the oldest file, which must be full. */
     void deleteOldest() throws IOException {
         long oldest = first;
+        discardedTo = oldest + FILE_BLOCKS; // before a reader can miss the file
         Files.deleteIfExists(file(oldest));
         first = oldest + FILE_BLOCKS;
     }

@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
@@ -26,10 +29,12 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** The hint log of a WAL in which every byte is a command with a hint. */
 class HintLogTest {
@@ -120,6 +125,32 @@ class HintLogTest {
         assertEquals(log.bytes(), reopen().bytes());
         assertNotNull(slow.peek());
         assertCompleteAfter(wal.start());
+    }
+
+    /** Retention deletes files while a replay or a replica's feed reads them. */
+    @Test
+    void aReaderOfDeletedBlocksReportsNoFailure() throws IOException, InterruptedException {
+        Logger logger = (Logger) LoggerFactory.getLogger(BlockLog.class);
+        ListAppender<ILoggingEvent> events = new ListAppender<>();
+        events.start();
+        logger.addAppender(events);
+        AtomicBoolean isDone = new AtomicBoolean();
+        Thread reader = Thread.ofPlatform().start(() -> {
+            while (!isDone.get()) {
+                log.after(0).peek();
+            }
+        });
+        try {
+            for (int i = 0; i < 200; i++) {
+                write(2);
+                log.clear();
+            }
+        } finally {
+            isDone.set(true);
+            reader.join();
+            logger.detachAppender(events);
+        }
+        assertEquals(List.of(), events.list);
     }
 
     @Test
