@@ -588,6 +588,8 @@
                   <exclude>**/*-musl.so</exclude>
                   <exclude>%regex[.*(linux32|i386|ppc64le|riscv64|s390x).*[.]so]</exclude>
                   <exclude>%regex[(?!linux/(amd64|aarch64)/).*/libzstd-jni.*]</exclude>
+                  <!-- These call zstd through java.lang.foreign, which takes half a second to link. The JNI classes remain. -->
+                  <exclude>META-INF/versions/*/com/github/luben/**</exclude>
                   <!-- Tink's HTTP client for public keys, and the messages of its keysets. -->
                   <exclude>com/google/crypto/tink/util/KeysDownloader*</exclude>
                   <exclude>com/google/crypto/tink/proto/**</exclude>
