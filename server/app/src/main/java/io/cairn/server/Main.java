@@ -97,10 +97,13 @@ public final class Main {
     }
 
     /** These affect the whole JVM, so an embedded server does without them. */
-    private static void setSystemProperties() {
+    static void setSystemProperties() {
         Properties properties = System.getProperties();
         // The default is true from Java 25 on. This gives Netty the same buffers on all versions of Java.
         properties.putIfAbsent("io.netty.noUnsafe", "false");
+        // Netty would search the network interfaces for these parts of its channel IDs, which the server does not use.
+        properties.putIfAbsent("io.netty.machineId", "00:00:00:00:00:01");
+        properties.putIfAbsent("io.netty.processId", "1");
         // The JDK aborts a handshake whose server name has an underscore or a trailing dot. The server has no use for
         // the name.
         properties.putIfAbsent("jdk.tls.server.disableExtensions", "server_name");

@@ -28,6 +28,7 @@ import io.cairn.server.replay.ReplicatedCommands;
 import io.cairn.server.replication.ReplicationService;
 import io.cairn.server.stats.Counters;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -88,7 +89,7 @@ final class StorageWiring {
         engine.recover();
         settings.followLog(engine);
         dump.deleteUnfinished();
-        CommandExecutor fileExecutor = FileCommands.executor(
+        Supplier<CommandExecutor> fileExecutor = () -> FileCommands.executor(
                 engine.context(),
                 configuration.renamedCommands(),
                 functions -> ReplicatedCommands.replayed(broker, functions, new Succession()));

@@ -1,6 +1,6 @@
 package io.cairn.engine.rows.rocks;
 
-import java.math.BigDecimal;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
@@ -32,17 +32,21 @@ final class FractionalOptions {
         for (String name : NAMES) {
             String value = options.getProperty(name, "");
             if (DECIMAL.matcher(value).matches()) {
-                options.setProperty(name, text(new BigDecimal(value)));
+                options.setProperty(name, withoutPoint(value));
             }
         }
     }
 
     /** A change of one option. RocksDB's builder and parser always print a point. */
     static MutableColumnFamilyOptions change(String name, double value) {
-        return OptionString.change(Map.of(name, text(BigDecimal.valueOf(value))));
+        return OptionString.change(Map.of(name, withoutPoint(Double.toString(value))));
     }
 
-    private static String text(BigDecimal value) {
-        return value.unscaledValue() + "E" + -value.scale();
+    /** This does without {@code BigDecimal}, whose initialization would delay each start. */
+    private static String withoutPoint(String decimal) {
+        String[] parts = decimal.toUpperCase(Locale.ROOT).split("E");
+        int fractionDigits = parts[0].length() - parts[0].indexOf('.') - 1;
+        int exponent = parts.length > 1 ? Integer.parseInt(parts[1]) : 0;
+        return parts[0].replace(".", "").replaceFirst("^(-?)\\+?0*(?=\\d)", "$1") + "E" + (exponent - fractionDigits);
     }
 }

@@ -72,6 +72,8 @@ record JvmOptions(CustomOptions custom, File hugePages) {
                 "-Dio.netty.tryReflectionSetAccessible=true",
                 // Otherwise the first client waits for the flight recorder to initialize, although nothing is recorded.
                 "-Dio.netty.jfr.enabled=false",
+                // Reflection is used only to initialize, where generating classes for its method handles is slower.
+                "-Djdk.reflect.useNativeAccessorOnly=true",
                 // Netty's leak detection samples one buffer in this many. The default of 128 costs 2 percent.
                 "-Dio.netty.leakDetection.samplingInterval=8192",
                 // Otherwise every start unpacks the native libraries into /tmp.

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,14 +39,14 @@ public final class FirstStart {
     private final Configuration configuration;
     private final DumpFile dump;
     private final Loading loading;
-    private final CommandExecutor executor;
+    private final Supplier<CommandExecutor> executor;
     private final Path directory;
     private final KnownFiles known;
 
     /**
-     * @param executor executes the commands of append-only files
+     * @param executor creates the executor for the commands of append-only files, if there are any
      */
-    public FirstStart(Configuration configuration, DumpFile dump, Loading loading, CommandExecutor executor) {
+    public FirstStart(Configuration configuration, DumpFile dump, Loading loading, Supplier<CommandExecutor> executor) {
         this.configuration = configuration;
         this.dump = dump;
         this.loading = loading;
@@ -138,7 +139,7 @@ public final class FirstStart {
         long started = Stopwatch.nanos();
         FileLoad load = new FileLoad(
                 files,
-                executor,
+                executor.get(),
                 dump.readOptions(),
                 new FileLoad.Rules(
                         configuration.isYes(Directives.AOF_TRUNCATED),

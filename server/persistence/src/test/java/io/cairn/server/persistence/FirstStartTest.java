@@ -113,7 +113,7 @@ final class FirstStartTest {
                             configuration,
                             dump,
                             new Loading(Clock.SYSTEM),
-                            FileCommands.executor(engine.context(), configuration.renamedCommands()))
+                            () -> FileCommands.executor(engine.context(), configuration.renamedCommands()))
                     .load(engine);
             CommittableBatch batch = new CommittableBatch(engine.context(), true);
             batch.begin();
