@@ -118,16 +118,19 @@ launch_from() {
     esac
     # The C library would translate the system's errors, which appear in the log and in replies.
     export LANGUAGE=C
+    # The jars have no libraries for musl, and RocksDB would run ldd to find out whether it needs one.
+    export ROCKSDB_MUSL_LIBC=${ROCKSDB_MUSL_LIBC:-false}
     [ -t 2 ] && terminal=yes
     [ -t 1 ] && [ "${TERM:-dumb}" != dumb ] && screen=yes
+    # The boot class loader reads the large jar in native code, so this JVM is done before a compiler could pay off.
     commands=$(
         for name in JAVA_TOOL_OPTIONS JDK_JAVA_OPTIONS _JAVA_OPTIONS; do # these are meant for the program
             export "CAIRN_SAVED_$name=${!name:-}"
             unset "$name"
         done
-        exec "$JAVA" -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xms8m -Xlog:disable -XX:+DisplayVMOutputToStderr \
+        exec "$JAVA" -XX:+UseSerialGC -Xint -XX:-UsePerfData -Xms8m -Xlog:disable -XX:+DisplayVMOutputToStderr \
             "-Dcairn.program=$program" "-Dcairn.root=$CAIRN_ROOT" "-Dcairn.terminal=$terminal" "-Dcairn.screen=$screen" \
-            "-Djava.library.path=$NATIVE" -cp "$jar" io.cairn.server.launch.LaunchTool "$@"
+            "-Djava.library.path=$NATIVE" "-Xbootclasspath/a:$jar" -cp "$jar" io.cairn.server.launch.LaunchTool "$@"
     ) || exit
     eval "$commands"
 }
