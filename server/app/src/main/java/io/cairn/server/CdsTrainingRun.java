@@ -2,6 +2,7 @@ package io.cairn.server;
 
 import io.cairn.server.config.ConfigFile;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.launch.Secrets;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -14,61 +15,145 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The training run for class data sharing (CDS): starts a server, runs a few commands, restarts a replica and shuts
- * down. The launcher ({@code ClassArchive}) runs it once to create an archive of the classes that a server loads.
+ * The training run for class data sharing (CDS). The launcher ({@code ClassArchive}) runs it once to create an archive of
+ * the classes that a server loads, above all after a crash.
+ *
+ * <ol>
+ *   <li>A primary starts for the first time, and a replica gets a full resync.
+ *   <li>Both {@linkplain CrashImage crash}, with data in SST files, in the journal and only in the WAL.
+ *   <li>The primary recovers, refills its cache, and serves keys that do not fit into it.
+ *   <li>The replica recovers, and applies the writes that it has missed after a partial resync.
+ *   <li>Both shut down.
+ * </ol>
  *
  * <p>The commands are sent over a socket, so that the archive includes the networking classes. The system assigns the
- * port to this server, so the commands cannot reach any other.
+ * ports to these servers, so the commands cannot reach any other. If a step takes too long, the archive only lacks some
+ * classes.
  *
  * <p><i>Confined to the main thread.</i>
  */
 final class CdsTrainingRun {
-    private static final String WRITES = """
-            SET a 1
-            INCR a
-            EXPIRE a 100
-            HSET h f v
-            LPUSH l e
-            SADD s m
-            ZADD z 1 m
-            XADD x MAXLEN 2 * f v
+    /** In these commands, {@code #} stands for the number of a key and {@code $} for a value. */
+    private static final String LOAD = """
+            SET string:# $
+            SET long:# $$$$$$$$$$$$
+            HSET hash:# a $ b $ c $ d $ e $ f $ g $ h $ i $ j $
+            XADD stream:# * f $$$$$$$$
             """;
 
-    /** Enough repetitions of the writes for a backlog that the applier thread gets, rather than the link. */
-    private static final int MISSED_REPETITIONS = 100;
+    private static final String WRITES = """
+            SET string:# $
+            SET long:# $$$$$$$$$$$$
+            SET session:# $ EX 1000
+            INCR counter:#
+            EXPIRE counter:# 1000
+            HSET hash:# a $
+            HINCRBY hash:# n 1
+            XADD stream:# MAXLEN 2 * f $$$$$$$$
+            LPUSH list:# e
+            SADD set:# m
+            ZADD zset:# 1 m
+            """;
+
+    private static final String READS = """
+            GET string:#
+            GET long:#
+            HGET hash:# a
+            HGETALL hash:#
+            GET missing:#
+            """;
+
+    private static final String VALUE = "0123456789".repeat(10);
+    private static final String ROW_CACHE = "1mb";
+
+    /** These keys exceed the row cache. */
+    private static final int KEYS = 500;
+
+    /** The writes to these keys are a backlog that the applier thread gets, rather than the link. */
+    private static final int MISSED_KEYS = 200;
+
+    /** The replies for these keys fit into the buffers of the socket. */
+    private static final int KEYS_PER_PIPELINE = 25;
+
+    /** The journal gets a frame in this time. */
+    private static final long JOURNAL_MILLIS = 300;
+
+    private static final long POLL_MILLIS = 50;
+    private static final int MAX_POLLS = 100;
 
     private CdsTrainingRun() {}
 
     /** Runs with the data in {@code args[0]}, an empty directory. */
-    public static void main(String[] args) throws IOException {
-        Server server = Main.start(configuration(Path.of(args[0], "primary")));
-        Path replica = Path.of(args[0], "replica");
-        send(server, WRITES + "QUIT\n");
-        runReplica(server, replica);
-        send(server, WRITES.repeat(MISSED_REPETITIONS) + "QUIT\n");
-        runReplica(server, replica);
-        send(server, String.format(Locale.ROOT, """
-                GET a
+    public static void main(String[] args) throws IOException, InterruptedException {
+        Main.setSystemProperties();
+        String directory = Secrets.restore(args)[0];
+        Path primaryData = Path.of(directory, "primary");
+        Path replicaData = Path.of(directory, "replica");
+        crash(primaryData, replicaData);
+
+        Server primary = Main.start(configuration(primaryData));
+        send(primary, READS, KEYS_PER_PIPELINE);
+        send(primary, WRITES, MISSED_KEYS);
+        try (Server replica = startReplica(primary, replicaData)) {
+            awaitPointReader(primary);
+            send(primary, READS, KEYS);
+            awaitPointReader(replica);
+            send(primary, WRITES, KEYS_PER_PIPELINE);
+            awaitReplica(primary);
+            send(replica, READS, KEYS_PER_PIPELINE);
+        }
+        send(primary, String.format(Locale.ROOT, """
+                PING
                 EVAL "return redis.call('get', KEYS[1])" 1 a
                 MIGRATE 127.0.0.1 %d a 1 5000
-                DEL a h l s z
-                INFO
+                DEL a hash:0 list:0 set:0 zset:0
                 SHUTDOWN NOSAVE NOW
-                """, server.port()));
+                """, primary.port()));
     }
 
-    /** Runs a replica until it is in sync. If it takes too long, the archive only lacks some classes. */
-    private static void runReplica(Server primary, Path directory) throws IOException {
+    /** Leaves the directories of a primary and its replica that have been killed. */
+    private static void crash(Path primaryData, Path replicaData) throws IOException, InterruptedException {
+        List<CrashImage> images;
+        try (Server primary = Server.start(configuration(primaryData), (save, force) -> {})) {
+            send(primary, LOAD, KEYS);
+            send(primary, WRITES, KEYS_PER_PIPELINE);
+            primary.engine().keepRows();
+            try (Server _ = startReplica(primary, replicaData)) {
+                for (int frame = 0; frame < 2; frame++) {
+                    send(primary, WRITES, 2);
+                    awaitReplica(primary);
+                    Thread.sleep(JOURNAL_MILLIS);
+                }
+                images = List.of(CrashImage.of(replicaData), CrashImage.of(primaryData));
+            }
+        }
+        for (CrashImage image : images) {
+            image.restore();
+        }
+    }
+
+    private static Server startReplica(Server primary, Path directory) throws IOException {
         Configuration configuration =
                 configuration(directory, "--replicaof", "127.0.0.1", Integer.toString(primary.port()));
-        try (Server replica = Server.start(configuration, (save, force) -> {})) {
-            send(primary, "INCR a\nWAIT 1 15000\nQUIT\n");
-            send(replica, "PING\nGET a\nINFO\nQUIT\n");
+        Server replica = Server.start(configuration, (save, force) -> {});
+        awaitReplica(primary);
+        return replica;
+    }
+
+    private static void awaitReplica(Server primary) throws IOException {
+        send(primary, "INCR a\nWAIT 1 10000\nQUIT\n");
+    }
+
+    /** The point reader starts only if the launcher has asked for it, because this store fits into memory. */
+    private static void awaitPointReader(Server server) throws IOException, InterruptedException {
+        for (int i = 0; i < MAX_POLLS && send(server, "INFO\nQUIT\n").contains("point_reader_state:starting"); i++) {
+            Thread.sleep(POLL_MILLIS);
         }
     }
 
     private static Configuration configuration(Path directory, String... more) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--bind", "127.0.0.1", "--port", "0", "--save", ""));
+        Collections.addAll(arguments, "--rocksdb-row-cache-bytes", ROW_CACHE);
         Collections.addAll(
                 arguments, "--dir", Files.createDirectories(directory).toString());
         Collections.addAll(arguments, more);
@@ -77,11 +162,29 @@ final class CdsTrainingRun {
         return configuration;
     }
 
-    /** Sends commands, the last of which must close the connection. */
-    private static void send(Server server, String commands) throws IOException {
-        try (Socket client = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+    /** Sends the commands for each of a number of keys, as arrays like those of a client library. */
+    private static void send(Server server, String commands, int keys) throws IOException {
+        StringBuilder pipeline = new StringBuilder();
+        for (int key = 0; key < keys; key++) {
+            for (String command : commands.replace("#", Integer.toString(key)).split("\n")) {
+                String[] words = command.replace("$", VALUE).split(" ");
+                pipeline.append("*" + words.length + "\r\n");
+                for (String word : words) {
+                    pipeline.append("$" + word.length() + "\r\n" + word + "\r\n");
+                }
+            }
+            if ((key + 1) % KEYS_PER_PIPELINE == 0 || key == keys - 1) {
+                send(server, pipeline + "QUIT\n");
+                pipeline.setLength(0);
+            }
+        }
+    }
+
+    /** Sends commands, the last of which must close the connection, and returns the replies. */
+    private static String send(Server server, String commands) throws IOException {
+        try (Socket client = new Socket(InetAddress.ofLiteral("127.0.0.1"), server.port())) {
             client.getOutputStream().write(commands.getBytes(StandardCharsets.US_ASCII));
-            client.getInputStream().readAllBytes();
+            return new String(client.getInputStream().readAllBytes(), StandardCharsets.ISO_8859_1);
         }
     }
 }

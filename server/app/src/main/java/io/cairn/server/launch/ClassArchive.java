@@ -1,5 +1,6 @@
 package io.cairn.server.launch;
 
+import io.cairn.platform.Switch;
 import io.cairn.platform.files.LocalFiles;
 import java.io.File;
 import java.io.IOException;
@@ -200,6 +201,9 @@ final class ClassArchive {
         command.addAll(options);
         command.add("-XX:+UseParallelGC"); // as in the server, because archived objects work with only one collector
         command.addAll(WITHOUT_MACHINE_CODE);
+        // The server uses no method profiles, so neither they nor the slower compiler are needed.
+        command.addAll(List.of("-XX:-AOTRecordTraining", "-XX:TieredStopAtLevel=1"));
+        command.add("-D" + Switch.POINT_READS.property() + "=2"); // as in a store that is larger than memory
         command.add("-XX:AOTCacheOutput=" + output);
         command.addAll(List.of("-cp", jar.toString(), "io.cairn.server.CdsTrainingRun", data.toString()));
         Process process = new ProcessBuilder(command)
