@@ -11,6 +11,7 @@ import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.RestartCommand;
 import io.cairn.bench.release.ReportCommand;
 import io.cairn.bench.scale.ApplicationsCommand;
+import io.cairn.bench.scale.CrashCommand;
 import io.cairn.bench.scale.DeleteCommand;
 import io.cairn.bench.scale.LatencyCommand;
 import io.cairn.bench.scale.LocksCommand;
@@ -50,6 +51,7 @@ import picocli.CommandLine.Model.OptionSpec;
             SearchCommand.class,
             SoakCommand.class,
             RestartCommand.class,
+            CrashCommand.class,
             ChangesCommand.class,
             DeleteCommand.class,
             GroupCommand.class,

@@ -38,6 +38,12 @@ public final class ReportCommand extends Benchmark {
     private @Nullable Path datasets;
 
     @Option(
+            names = "--baseline",
+            paramLabel = "CHECKOUT",
+            description = "A checkout of release " + Step.BASELINE + ", which the crash steps measure too.")
+    private @Nullable Path baseline;
+
+    @Option(
             names = "--steps",
             split = ",",
             paramLabel = "STEP",
@@ -77,12 +83,16 @@ public final class ReportCommand extends Benchmark {
         Path file = target.resolve(ReportPages.DATA_FILE);
         List<String> failed = List.of();
         if (!onlyRenders) {
+            require(
+                    baseline == null || Setup.cairnVersion(baseline).equals(Step.BASELINE),
+                    "--baseline must be release " + Step.BASELINE);
             Files.createDirectories(file.resolveSibling(""));
             try (Scratch scratch = Scratch.create()) {
                 StepRunner runner = new StepRunner(
                         Scratch.root().resolve("bin/cairn-bench"),
                         Setup.current(),
                         datasets == null ? scratch.path() : datasets,
+                        baseline,
                         limitSeconds,
                         out);
                 out.println("Measuring with " + runner.setup().describe());

@@ -55,6 +55,7 @@ record ReportContent(ReportData data) {
         sections.put("uniform", besideKvrocks("uniform distribution", kinds("", UNIFORM)));
         sections.put("slow disk", besideKvrocks("1 ms per read", kinds("slow-", UNIFORM)));
         sections.put("restart", restart());
+        sections.put("crashes", new CrashContent(data).section());
         sections.put("resyncs", resyncs());
         sections.put("backlogs", backlogs());
         sections.put("group writes", groupWrites());

@@ -30,13 +30,17 @@ record Setup(String machine, Map<String, String> versions) {
     static Setup current() throws IOException, InterruptedException {
         Map<String, String> versions = new LinkedHashMap<>();
         Path cairn = Scratch.root().resolve("bin/cairn-server");
-        versions.put(CAIRN, version(cairn, "server v="));
+        versions.put(CAIRN, cairnVersion(Scratch.root()));
         versions.put("Java", version(cairn, " java="));
         versions.put("Redis", version(Program.peer("redis-8.6"), "server v="));
         versions.put("Valkey", version(Program.peer("valkey-9.1"), "server v="));
         versions.put("Kvrocks", version(Program.peer("kvrocks-2.14"), "version "));
         versions.put("redis-benchmark", version("redis-benchmark", "benchmark "));
         return new Setup(Machine.hardware(), versions);
+    }
+
+    static String cairnVersion(Path checkout) throws IOException, InterruptedException {
+        return version(checkout.resolve("bin/cairn-server"), "server v=");
     }
 
     private static String version(Object program, String prefix) throws IOException, InterruptedException {

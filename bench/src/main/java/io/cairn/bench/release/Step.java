@@ -16,6 +16,9 @@ record Step(String name, String command, boolean keepsDatasets) {
     /** How often the step {@code steady-state} overwrites its data. */
     static final int PASSES = 6;
 
+    /** The release with which the steps that begin with {@code crash} compare this one. */
+    static final String BASELINE = "2.0.0";
+
     private static final String ROUNDS = " --rounds 3 --seconds 10 --warmup 40";
     private static final String MIXES = "--parts zipf,uniform";
     private static final String RESYNCS_AND_MIXES =
@@ -45,6 +48,18 @@ record Step(String name, String command, boolean keepsDatasets) {
                     "scale --parts keys --keys 16000000 --workloads get,absent,new,existing" + ROUNDS,
                     true),
             new Step("restart", "restart --peer redis-8.6 --keys 1000000 --rounds 3 --writes 250000", false),
+            new Step(
+                    "crash-replica",
+                    "crash --parts replica --kinds hashes,counters,streams --keys 1100000 --missed-writes 30000 --rounds 5",
+                    true),
+            new Step(
+                    "crash-backlog",
+                    "crash --parts backlog --kinds counters --keys 1100000 --backlog-writes 300000 --rounds 5",
+                    true),
+            new Step(
+                    "crash-primary",
+                    "crash --parts cached,uncached --cached-keys 300000 --keys 1100000 --rounds 5 --warmup 10 --peer-warmup 1 --seconds 4",
+                    true),
             new Step("group", "group --keys 100000 --rounds 3 --seconds 10 --warmup 30 --node-timeout 2000", false),
             new Step("changes", "changes --backlog 1000000 --rounds 3 --seconds 10 --warmup 10", false),
             new Step("delete", "delete --keys 1000000 --value-bytes 100 --rounds 3", false),
@@ -86,6 +101,7 @@ record Step(String name, String command, boolean keepsDatasets) {
 
     private static final Map<String, Integer> TRIAL_VALUES = Map.ofEntries(
             Map.entry("--keys", 1000),
+            Map.entry("--cached-keys", 1000),
             Map.entry("--requests", 5000),
             Map.entry("--updates", 500),
             Map.entry("--backlog", 5000),
@@ -146,6 +162,11 @@ record Step(String name, String command, boolean keepsDatasets) {
     boolean discardsDatasets() {
         return Set.of("sustained", "latency", "steady-state")
                 .contains(arguments().get(0));
+    }
+
+    /** Returns whether the benchmark also measures the {@link #BASELINE}, on whose datasets this release then runs. */
+    boolean hasBaseline() {
+        return arguments().getFirst().equals("crash");
     }
 
     /** Returns whether the benchmark also writes an HTML report. */

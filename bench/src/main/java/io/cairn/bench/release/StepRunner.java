@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param launcher the path of {@code cairn-bench}
  * @param datasets the directory in which the datasets are kept
+ * @param baseline a checkout of {@link Step#BASELINE}, or null to omit that release
  */
-record StepRunner(Path launcher, Setup setup, Path datasets, long limitSeconds, PrintWriter out) {
+record StepRunner(
+        Path launcher, Setup setup, Path datasets, @Nullable Path baseline, long limitSeconds, PrintWriter out) {
     /**
      * Runs steps, and updates the data file after each. A repetition that fails does not replace a complete result.
      *
@@ -65,6 +67,9 @@ record StepRunner(Path launcher, Setup setup, Path datasets, long limitSeconds, 
             Collections.addAll(command, "--figures", figures.toString());
             if (step.keepsDatasets()) {
                 Collections.addAll(command, "--data", datasets.toString());
+            }
+            if (step.hasBaseline() && baseline != null) {
+                Collections.addAll(command, "--baseline", baseline.toString(), "--written-by", baseline.toString());
             }
             if (step.writesHtml()) {
                 Collections.addAll(

@@ -32,6 +32,7 @@ import picocli.CommandLine.Option;
  */
 public final class FigureFile {
     public static final String RATE = "requests/s";
+    public static final String REQUESTS = "requests";
     public static final String P50 = "p50 ms";
     public static final String P99 = "p99 ms";
     public static final String P999 = "p99.9 ms";

@@ -16,8 +16,11 @@ import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import redis.clients.jedis.Jedis;
 
 /**
  * A server under a memory limit, and the clients that measure it. Closing it kills the server.
@@ -61,7 +64,7 @@ final class Node implements AutoCloseable {
     }
 
     /** Sends requests for a time. Every key and element that they read must exist. */
-    Measurement measure(Clients clients, int seconds, Traffic.Generator generator) throws IOException {
+    Measurement measure(Clients clients, double seconds, Traffic.Generator generator) throws IOException {
         return requireFound(measureAbsent(clients, seconds, generator));
     }
 
@@ -87,7 +90,7 @@ final class Node implements AutoCloseable {
     }
 
     /** Like {@link #measure}, but accepts null replies. */
-    Measurement measureAbsent(Clients clients, int seconds, Traffic.Generator generator) throws IOException {
+    Measurement measureAbsent(Clients clients, double seconds, Traffic.Generator generator) throws IOException {
         Usage before = usage();
         Load.Outcome outcome = load(clients, generator).run("127.0.0.1", server.port(), clients.connections(), seconds);
         return new Measurement(outcome, usage().since(before));
@@ -117,6 +120,17 @@ final class Node implements AutoCloseable {
     /** Starts the stopped server as a replica, and returns the milliseconds until its first reply other than LOADING. */
     long startAsReplicaOf(Node primary) throws IOException, InterruptedException {
         return server.start(product.replicaOf(primary.server));
+    }
+
+    /** Starts the stopped server, and returns when it has answered a read of an existing key. */
+    void startAndRead(byte[][] read) throws IOException, InterruptedException {
+        server.start();
+        try (Jedis client = server.client()) {
+            Object reply = client.sendCommand(() -> read[0], Arrays.copyOfRange(read, 1, read.length));
+            if (reply == null || reply.equals(List.of())) {
+                throw new IOException(product.name() + " lacks a key after its restart");
+            }
+        }
     }
 
     /** Starts the stopped server as a replica, and times it until it has caught up or the limit has passed. */

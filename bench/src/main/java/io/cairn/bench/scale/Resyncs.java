@@ -5,7 +5,6 @@ import static io.cairn.bench.report.Text.text;
 import io.cairn.bench.process.Poll;
 import io.cairn.bench.process.Product;
 import io.cairn.bench.process.Scratch;
-import io.cairn.bench.process.ServerProcess;
 import io.cairn.bench.process.SlowDisk;
 import io.cairn.bench.recovery.Replay;
 import io.cairn.bench.recovery.ReplicationPair;
@@ -14,16 +13,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
-import redis.clients.jedis.Jedis;
-import redis.clients.jedis.Pipeline;
-import redis.clients.jedis.Response;
 
 /**
  * Measures the full resync of an empty replica, and its partial resyncs after {@code kill -9}.
@@ -46,7 +40,6 @@ record Resyncs(
     private static final String PARTIAL = "partial resync";
     private static final String BACKLOG = "long backlog";
     private static final String LAGGING = "lagging restart";
-    private static final int SAMPLED_KEYS = 100;
     private static final Poll CHECKPOINT_EXPIRY = new Poll(300, 500);
 
     /**
@@ -177,7 +170,7 @@ record Resyncs(
             throw new IOException("the time of the full resync includes the wait for an earlier checkpoint to expire");
         }
         if (replay.isDone()) {
-            verify(primary, replica, 0, data.keys().count());
+            data.verifyCopy(primary, replica, 0, data.keys().count());
         }
         return result;
     }
@@ -221,7 +214,7 @@ record Resyncs(
         }
         testbed.print(primary.product(), "restart of the replica", "%,d ms of the partial resync", startMillis);
         if (replay.isDone()) {
-            verify(primary, replica, first, sizes.missedWrites());
+            data.verifyCopy(primary, replica, first, sizes.missedWrites());
         }
         return result;
     }
@@ -230,53 +223,9 @@ record Resyncs(
         long first = updates.position();
         Rate result = LongBacklog.measure(primary, replica, updates, sizes.backlogWrites(), limitSeconds);
         if (!result.isEstimate()) {
-            verify(primary, replica, first, sizes.backlogWrites());
+            data.verifyCopy(primary, replica, first, sizes.backlogWrites());
         }
         return result;
-    }
-
-    /** Checks the number of keys, which Kvrocks does not maintain, and a sample of a range of scattered keys. */
-    private void verify(Node primary, Node replica, long first, long among) throws IOException {
-        long expected = data.keys().count();
-        long found = primary.product().isCairn() ? replica.server().keys() : expected;
-        if (found != expected) {
-            throw new IOException("the replica has " + found + " keys instead of " + expected);
-        }
-        List<byte[]> keys = LongStream.rangeClosed(0, SAMPLED_KEYS)
-                .mapToObj(i -> data.keys().scattered(first + i * (among - 1) / SAMPLED_KEYS))
-                .toList();
-        List<List<String>> originals = values(primary.server(), keys);
-        List<List<String>> copies = values(replica.server(), keys);
-        for (int i = 0; i < keys.size(); i++) {
-            if (copies.get(i).isEmpty() || !copies.get(i).equals(originals.get(i))) {
-                throw new IOException(
-                        "the key " + SearchClient.text(keys.get(i)) + " is missing or differs on the replica");
-            }
-        }
-    }
-
-    /** Returns the strings of each value. They are sorted, because the order of fields may differ between nodes. */
-    private List<List<String>> values(ServerProcess server, List<byte[]> keys) {
-        try (Jedis client = server.client();
-                Pipeline pipeline = client.pipelined()) {
-            List<Response<Object>> replies = keys.stream()
-                    .map(data.kind()::read)
-                    .map(read -> pipeline.sendCommand(() -> read[0], Arrays.copyOfRange(read, 1, read.length)))
-                    .toList();
-            pipeline.sync();
-            return replies.stream()
-                    .map(reply -> Stream.ofNullable(reply.get())
-                            .flatMap(Resyncs::strings)
-                            .sorted()
-                            .toList())
-                    .toList();
-        }
-    }
-
-    private static Stream<String> strings(Object reply) {
-        return reply instanceof List<?> list
-                ? list.stream().flatMap(Resyncs::strings)
-                : Stream.of(SearchClient.text((byte[]) reply));
     }
 
     private static long statistic(Node primary, String field) {

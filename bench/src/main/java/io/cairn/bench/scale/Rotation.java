@@ -84,6 +84,20 @@ final class Rotation implements AutoCloseable {
         }
     }
 
+    /** Prints rounds that have several results, which are in the order of their names. */
+    void printEach(List<String> names, List<List<List<Rate>>> results) {
+        for (int i = 0; i < names.size(); i++) {
+            int index = i;
+            print(
+                    names.get(i),
+                    results.stream()
+                            .map(rounds -> rounds.stream()
+                                    .map(round -> round.get(index))
+                                    .toList())
+                            .toList());
+        }
+    }
+
     private void save(String what, Product product, List<? extends Rate> rounds) {
         Map<String, List<Double>> byQuantity = new TreeMap<>();
         for (Rate round : rounds) {

@@ -143,7 +143,7 @@ class StepRunnerTest {
     }
 
     private StepRunner runner(Setup setup, long limitSeconds) {
-        return new StepRunner(launcher, setup, directory, limitSeconds, new PrintWriter(new StringWriter()));
+        return new StepRunner(launcher, setup, directory, null, limitSeconds, new PrintWriter(new StringWriter()));
     }
 
     private StepResult result(Step step) throws IOException {

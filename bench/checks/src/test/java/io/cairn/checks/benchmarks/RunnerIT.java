@@ -141,6 +141,17 @@ class RunnerIT {
 
     @Test
     @Tag("full")
+    void restartsKilledReplicasAndPrimaries() {
+        String printed = print("crash --memory 0 --kinds hashes --keys 500 --cached-keys 500 --missed-writes 200"
+                + " --backlog-writes 300 --rounds 1 --seconds 1 --warmup 0");
+        for (String row : List.of("partial resync", "long backlog")) {
+            assertEquals(3, count(printed, row), printed);
+        }
+        assertEquals(6, count(printed, "first five seconds"), printed);
+    }
+
+    @Test
+    @Tag("full")
     void measuresBacklogsAfterATrialOfWorkers() {
         String printed = print("applications --memory 0 --kinds counters --parts backlog,lagging --keys 100"
                 + " --backlog-writes 300 --lag-bytes 10000 --resync-rounds 1 --clients 3 --warmup 1");
@@ -290,6 +301,7 @@ class RunnerIT {
         for (String arguments : List.of(
                 "compare --rates 1000",
                 "applications --rounds 0",
+                "crash --rounds 0",
                 "group --rounds 0",
                 "sustained --rounds 0",
                 "steady-state --passes 0",
