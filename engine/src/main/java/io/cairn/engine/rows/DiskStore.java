@@ -71,8 +71,8 @@ public interface DiskStore extends RowStore {
     /** Makes the optional background work follow a phase. Until then none of it waits. */
     void obey(Supplier<Priorities> priorities);
 
-    /** Whether the {@linkplain #refillCaches refill} has been started and has not ended. */
-    boolean isRefilling();
+    /** The state of what {@link #refillCaches} starts. */
+Refill refill();
 
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
     void touch(RowBatch batch);

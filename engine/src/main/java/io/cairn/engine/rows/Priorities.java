@@ -8,8 +8,9 @@ package io.cairn.engine.rows;
  *
  * @param defersWarmup whether the refill of the caches and the start of the point reader wait
  * @param defersUpkeep whether the scans of all keys, the scrub and the compactions that writes do not cause wait
+ * @param defersMisses whether the requests of busy clients that miss the cache wait for the refill, which ends all misses
  */
-public record Priorities(Phase phase, boolean defersWarmup, boolean defersUpkeep) {
+public record Priorities(Phase phase, boolean defersWarmup, boolean defersUpkeep, boolean defersMisses) {
     /** All work may run. */
-    public static final Priorities NORMAL = new Priorities(Phase.NORMAL, false, false);
+    public static final Priorities NORMAL = new Priorities(Phase.NORMAL, false, false, false);
 }

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Phase;
 import io.cairn.engine.rows.Priorities;
@@ -25,6 +26,9 @@ import java.util.function.Supplier;
  * <p>A short backlog is applied before the refill and the point reader would pay off. A replica that has not heard from
  * its primary since it started assumes that it has one.
  *
+ * <p>A miss costs as much CPU time as refilling a hundred keys. If a {@linkplain Refill#BRIEF brief refill} is about to end
+ * all misses, those of busy clients wait during its first two seconds.
+ *
  * <p>No work starves. Once upkeep has waited for five minutes more than it was allowed to run, nothing waits for the next five
  * minutes, whatever the phase.
  *
@@ -37,17 +41,18 @@ public final class PhaseTracker {
     static final long MIN_BACKLOG_BYTES = 256 << 10;
     static final long SHORT_BACKLOG_BYTES = 64 << 20;
     static final long SHORT_BACKLOG_MILLIS = TimeUnit.SECONDS.toMillis(5);
-    static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
+    static final long REFILL_FIRST_MILLIS = TimeUnit.SECONDS.toMillis(2);
+static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
     static final long MAX_DEFERRED_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
-    private static final Priorities RECOVERING = new Priorities(Phase.RECOVERING, true, true);
+    private static final Priorities RECOVERING = new Priorities(Phase.RECOVERING, true, true, false);
 
     /**
      * What the phase follows from.
      *
      * @param backlogBytes what a replica has yet to receive and to apply, or 0 if it cannot apply it now
      */
-    record Facts(long millis, long applied, long backlogBytes, boolean awaitsPrimary, boolean isRefilling) {}
+    record Facts(long millis, long applied, long backlogBytes, boolean awaitsPrimary, Refill refill) { boolean isRefilling() { return refill != Refill.NONE; } }
 
     private final Clock clock;
     private final Supplier<Keyspace> keyspace;
@@ -101,10 +106,15 @@ public final class PhaseTracker {
                 applied,
                 applies ? Math.max(announced, current.end()) - applied : 0,
                 applies && announced == UNKNOWN,
-                current.store() instanceof DiskStore disk && disk.isRefilling()));
+                current.store() instanceof DiskStore disk ? disk.refill() : Refill.NONE));
     }
 
-    synchronized Priorities update(Facts now) {
+    /** Returns {@link Priorities#defersMisses}. It takes no lock unless a brief refill is in progress. */
+public boolean defersMisses() {
+return keyspace.get().store() instanceof DiskStore disk && disk.refill() == Refill.BRIEF && priorities().defersMisses();
+}
+
+synchronized Priorities update(Facts now) {
         count(now);
         if (now.backlogBytes > MIN_BACKLOG_BYTES || now.backlogBytes < backlogEnd - now.applied) {
             backlogEnd = now.applied + now.backlogBytes; // it is lowered if the link or the keyspace has changed
@@ -114,9 +124,10 @@ public final class PhaseTracker {
                 && (isBacklogLong
                         || now.backlogBytes >= SHORT_BACKLOG_BYTES
                         || catchingUpMillis >= SHORT_BACKLOG_MILLIS);
-        boolean isWarming = now.isRefilling && warmingMillis < MAX_WARMING_MILLIS;
+        boolean isWarming = now.isRefilling() && warmingMillis < MAX_WARMING_MILLIS;
         Phase phase = isBehind ? Phase.CATCHING_UP : isWarming ? Phase.WARMING : Phase.NORMAL;
-        last = new Priorities(phase, isBehind && !isBacklogLong && !isOverdue, phase != Phase.NORMAL && !isOverdue);
+        boolean goesFirst = phase == Phase.WARMING && now.refill == Refill.BRIEF && warmingMillis < REFILL_FIRST_MILLIS;
+last = new Priorities(phase, isBehind && !isBacklogLong && !isOverdue, phase != Phase.NORMAL && !isOverdue, goesFirst);
         return last;
     }
 
@@ -125,7 +136,7 @@ public final class PhaseTracker {
         lastMillis = now.millis;
         catchingUpMillis = last.phase() == Phase.CATCHING_UP ? catchingUpMillis + elapsed : 0;
         awaitingMillis = now.awaitsPrimary ? Math.max(awaitingMillis, catchingUpMillis) : 0;
-        warmingMillis = now.isRefilling ? warmingMillis + (last.phase() == Phase.WARMING ? elapsed : 0) : 0;
+        warmingMillis = now.isRefilling() ? warmingMillis + (last.phase() == Phase.WARMING ? elapsed : 0) : 0;
         deferredMillis =
                 Math.clamp(deferredMillis + (last.defersUpkeep() ? elapsed : -elapsed), 0, MAX_DEFERRED_MILLIS);
         isOverdue = isOverdue ? deferredMillis > 0 : deferredMillis == MAX_DEFERRED_MILLIS;

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  * <p>The keys, and each large collection in the order of the {@link CollectionQueue}, are scanned in several key ranges
  * at once.
  *
- * <p>Commands never wait for the refill, because waiting would stall a busy server for seconds.
+ * <p>The phase of the engine decides whether the refill waits for a backlog, or clients for the refill.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -65,7 +66,8 @@ final class CacheRefill {
     private final CacheFit fit;
     private volatile @Nullable Thread thread;
     private volatile int scanThreads = WarmupPace.THREADS;
-    private long lastSaveMillis = Long.MIN_VALUE;
+    private volatile boolean isBrief;
+private long lastSaveMillis = Long.MIN_VALUE;
 
     /** @param warmers creates a warmer, given the column families whose scans are dispensable at any moment */
     CacheRefill(
@@ -101,7 +103,9 @@ final class CacheRefill {
         }
     }
 
-    boolean isRunning() {
+    Refill state() { return !isRunning() ? Refill.NONE : isBrief ? Refill.BRIEF : Refill.OTHER; }
+
+private boolean isRunning() {
         Thread running = thread;
         return running != null && running.isAlive();
     }
@@ -142,7 +146,8 @@ final class CacheRefill {
             return;
         }
         collections.acceptRequests();
-        if (isShort()) {
+        isBrief = isShort();
+if (isBrief) {
             // Further threads would only delay the JIT compiler, for whose code they are waiting.
             scanThreads = Math.min(scanThreads, Runtime.getRuntime().availableProcessors());
         }

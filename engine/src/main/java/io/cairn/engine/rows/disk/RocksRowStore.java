@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Compactions;
@@ -349,9 +350,7 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public boolean isRefilling() {
-        return caches.isRefilling();
-    }
+    public Refill refill() { return caches.refillState(); }
 
     @Override
     public int touchMetas(int namespace, int[] hashes, int count) {

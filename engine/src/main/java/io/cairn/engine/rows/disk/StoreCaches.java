@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
@@ -220,9 +221,7 @@ final class StoreCaches {
         }
     }
 
-    boolean isRefilling() {
-        return refill != null && refill.isRunning();
-    }
+    Refill refillState() { return refill == null ? Refill.NONE : refill.state(); }
 
     /** Records that clients are using a set, hash or sorted set, which a refill in progress then loads first. */
     void inUse(long version) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.keyspace.state;
 
+import io.cairn.engine.rows.Refill;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MAX_DEFERRED_MILLIS;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MAX_WARMING_MILLIS;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MIN_BACKLOG_BYTES;
@@ -17,9 +18,9 @@ import org.junit.jupiter.api.Test;
 
 /** Checks the table of the phases, and that no sequence of them starves the upkeep. */
 class PhaseTrackerTest {
-    private static final Priorities SHORT = new Priorities(Phase.CATCHING_UP, true, true);
-    private static final Priorities LONG = new Priorities(Phase.CATCHING_UP, false, true);
-    private static final Priorities WARMING = new Priorities(Phase.WARMING, false, true);
+    private static final Priorities SHORT = new Priorities(Phase.CATCHING_UP, true, true, false);
+    private static final Priorities LONG = new Priorities(Phase.CATCHING_UP, false, true, false);
+    private static final Priorities WARMING = new Priorities(Phase.WARMING, false, true, false);
     private static final long MIB = 1 << 20;
 
     private final PhaseTracker tracker = new PhaseTracker(Clock.SYSTEM, () -> {
@@ -28,30 +29,30 @@ class PhaseTrackerTest {
     private long millis = Clock.SYSTEM.monotonicMillis();
     private long applied;
     private boolean awaitsPrimary;
-    private boolean isRefilling;
+    private Refill refill = Refill.NONE;
 
     private Priorities after(long elapsedMillis, long appliedBytes, long backlogBytes) {
         millis += elapsedMillis;
         applied += appliedBytes;
-        return tracker.update(new PhaseTracker.Facts(millis, applied, backlogBytes, awaitsPrimary, isRefilling));
+        return tracker.update(new PhaseTracker.Facts(millis, applied, backlogBytes, awaitsPrimary, refill));
     }
 
     @Test
     void everythingWaitsForRecovery() {
         tracker.recovering(true);
-        assertEquals(new Priorities(Phase.RECOVERING, true, true), tracker.priorities());
+        assertEquals(new Priorities(Phase.RECOVERING, true, true, false), tracker.priorities());
     }
 
     @Test
     void aRestartedReplicaAppliesAllOfAShortBacklogBeforeItWarmsUp() {
-        isRefilling = true;
+        refill = Refill.OTHER;
         awaitsPrimary = true;
         assertEquals(SHORT, after(0, 0, 0));
         awaitsPrimary = false;
         assertEquals(SHORT, after(100, 0, MIB));
         assertEquals(SHORT, after(100, MIB - 1, 1));
         assertEquals(WARMING, after(100, 1, 5000));
-        isRefilling = false;
+        refill = Refill.NONE;
         assertEquals(Priorities.NORMAL, after(100, 0, MIN_BACKLOG_BYTES));
     }
 
@@ -92,7 +93,7 @@ class PhaseTrackerTest {
 
     @Test
     void aLongRefillContinuesInTheNormalPhase() {
-        isRefilling = true;
+        refill = Refill.OTHER;
         assertEquals(LONG, after(0, 0, SHORT_BACKLOG_BYTES));
         assertEquals(WARMING, after(2 * MAX_WARMING_MILLIS, SHORT_BACKLOG_BYTES, 0));
         assertEquals(WARMING, after(MAX_WARMING_MILLIS - 1, 0, 0));
@@ -101,13 +102,22 @@ class PhaseTrackerTest {
     }
 
     @Test
+void missesWaitOnlyForTheFirstSecondsOfABriefRefill() {
+refill = Refill.BRIEF;
+assertEquals(SHORT, after(0, 0, MIB));
+assertEquals(new Priorities(Phase.WARMING, false, true, true), after(1000, MIB, 0));
+assertTrue(after(PhaseTracker.REFILL_FIRST_MILLIS - 1, 0, 0).defersMisses());
+assertEquals(WARMING, after(1, 0, 0));
+}
+
+@Test
     void aReplicaThatLagsForeverAlternates() {
         for (int round = 0; round < 3; round++) {
             assertEquals(LONG, after(round == 0 ? 0 : 1, 1, SHORT_BACKLOG_BYTES));
             assertEquals(LONG, after(MAX_DEFERRED_MILLIS - 1, 1, SHORT_BACKLOG_BYTES));
-            assertEquals(new Priorities(Phase.CATCHING_UP, false, false), after(1, 1, SHORT_BACKLOG_BYTES));
+            assertEquals(new Priorities(Phase.CATCHING_UP, false, false, false), after(1, 1, SHORT_BACKLOG_BYTES));
             assertEquals(
-                    new Priorities(Phase.CATCHING_UP, false, false),
+                    new Priorities(Phase.CATCHING_UP, false, false, false),
                     after(MAX_DEFERRED_MILLIS - 1, 1, SHORT_BACKLOG_BYTES));
         }
     }

@@ -1,5 +1,6 @@
 package io.cairn.server.execution;
 
+import io.cairn.engine.keyspace.state.PhaseTracker;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
@@ -57,6 +58,8 @@ public final class Scheduler implements AutoCloseable {
     private final ConditionPoller conditions;
     private final Transactions transactions;
     private final IntPredicate busy;
+private final PhaseTracker phases;
+private volatile boolean holdsMisses;
 
     /**
      * Creates the pool. {@code busy} tests whether a lock owner is running a script
@@ -72,6 +75,7 @@ public final class Scheduler implements AutoCloseable {
             IntPredicate busy) {
         this.transactions = transactions;
         this.busy = busy;
+this.phases = context.phases();
         prefetcher = new RowPrefetcher(context);
         pool = new WorkerPool(
                 context,
@@ -96,7 +100,11 @@ public final class Scheduler implements AutoCloseable {
             Session session, List<Request> requests, long heapBytes, boolean mayReturn, Completion completion) {
         Runnable onPool =
                 () -> schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
-        if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
+        if (mayReturn && lane(session, requests.getFirst().entry()) == WorkerPool.Lane.DISK && waitsForRefill()) {
+park(() -> !waitsForRefill(), onPool);
+return;
+}
+if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
             onPool.run();
             return;
         }
@@ -112,7 +120,14 @@ public final class Scheduler implements AutoCloseable {
                 });
     }
 
-    /** Number of clients waiting for a thread. */
+    /** From the moment that the disk threads are busy, all misses wait for as long as the phase defers them. */
+private boolean waitsForRefill() {
+boolean holds = phases.defersMisses() && (holdsMisses || pool.isDiskBusy());
+if (holds != holdsMisses) { holdsMisses = holds; }
+return holds;
+}
+
+/** Number of clients waiting for a thread. */
     public int waiting() {
         return pool.waiting();
     }
