@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.directory.EngineOptions;
+import io.cairn.engine.entry.ValueType;
+import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.Limits;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
@@ -103,6 +105,21 @@ class UnreadOverwriteTest {
     private void commit() {
         batch.endUnit();
         batch.commit();
+    }
+
+    /** An INCR that replays from an old row could not use the table after a promotion. */
+    @Test
+    void replayedShortStringsAreNoDemandForTheTable() {
+        store.overwrites().maintain(0, 0);
+        long scans = store.stats().get("head_table_scans");
+        byte[] row = MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, SHORT);
+        for (int i = 0; i < 100; i++) {
+            begin(NOW_MILLIS);
+            assertTrue(batch.assumeShortString(0, SHORT, row));
+            batch.abandon();
+        }
+        store.overwrites().maintain(2, 1);
+        assertEquals(scans, store.stats().get("head_table_scans"));
     }
 
     private long hits() {

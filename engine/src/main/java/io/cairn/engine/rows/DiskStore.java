@@ -72,7 +72,7 @@ public interface DiskStore extends RowStore {
     void obey(Supplier<Priorities> priorities);
 
     /** The state of what {@link #refillCaches} starts. */
-Refill refill();
+    Refill refill();
 
     /** Loads what a write of this batch will touch into the CPU caches. This is only a hint, and takes no lock. */
     void touch(RowBatch batch);

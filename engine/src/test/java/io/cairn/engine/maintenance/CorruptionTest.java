@@ -128,6 +128,30 @@ class CorruptionTest {
     }
 
     @Test
+    void onlyARequestedScrubRunsWhileAReplicaCatchesUp() throws IOException {
+        try (Engine engine = open()) {
+            fillWithExpiringKeys(engine);
+            engine.keyspace().store().flush();
+            Scrubber scrubber = engine.janitor().scrubber();
+            scrubber.settings(new Scrubber.Settings(1000, Long.MAX_VALUE));
+            scrubber.runOnce();
+            engine.follow();
+            engine.context().phases().primaryOffset(() -> 1L << 30);
+            clock.advance(1000);
+            engine.janitor().tick();
+            assertEquals(0, scrubber.status().verifiedBytes());
+
+            long bytes = scrub(scrubber).verifiedBytes();
+            assertTrue(bytes > 0);
+
+            engine.context().phases().primaryOffset(() -> 0);
+            clock.advance(1000);
+            engine.janitor().tick();
+            assertTrue(scrubber.status().verifiedBytes() > bytes);
+        }
+    }
+
+    @Test
     void collectsGarbageBeyondCorruptRows() throws IOException {
         Path rows;
         Path metas;

@@ -1,9 +1,9 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Phase;
 import io.cairn.engine.rows.Priorities;
+import io.cairn.engine.rows.Refill;
 import io.cairn.platform.time.Clock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -26,7 +26,7 @@ import java.util.function.Supplier;
  * <p>A short backlog is applied before the refill and the point reader would pay off. A replica that has not heard from
  * its primary since it started assumes that it has one.
  *
- * <p>A miss costs as much CPU time as refilling a hundred keys. If a {@linkplain Refill#BRIEF brief refill} is about to end
+ * <p>A miss costs far more CPU time than refilling its key. If a {@linkplain Refill#BRIEF brief refill} is about to end
  * all misses, those of busy clients wait during its first two seconds.
  *
  * <p>No work starves. Once upkeep has waited for five minutes more than it was allowed to run, nothing waits for the next five
@@ -42,7 +42,7 @@ public final class PhaseTracker {
     static final long SHORT_BACKLOG_BYTES = 64 << 20;
     static final long SHORT_BACKLOG_MILLIS = TimeUnit.SECONDS.toMillis(5);
     static final long REFILL_FIRST_MILLIS = TimeUnit.SECONDS.toMillis(2);
-static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
+    static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
     static final long MAX_DEFERRED_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
     private static final Priorities RECOVERING = new Priorities(Phase.RECOVERING, true, true, false);
@@ -52,7 +52,11 @@ static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
      *
      * @param backlogBytes what a replica has yet to receive and to apply, or 0 if it cannot apply it now
      */
-    record Facts(long millis, long applied, long backlogBytes, boolean awaitsPrimary, Refill refill) { boolean isRefilling() { return refill != Refill.NONE; } }
+    record Facts(long millis, long applied, long backlogBytes, boolean awaitsPrimary, Refill refill) {
+        boolean isRefilling() {
+            return refill != Refill.NONE;
+        }
+    }
 
     private final Clock clock;
     private final Supplier<Keyspace> keyspace;
@@ -110,11 +114,13 @@ static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
     }
 
     /** Returns {@link Priorities#defersMisses}. It takes no lock unless a brief refill is in progress. */
-public boolean defersMisses() {
-return keyspace.get().store() instanceof DiskStore disk && disk.refill() == Refill.BRIEF && priorities().defersMisses();
-}
+    public boolean defersMisses() {
+        return keyspace.get().store() instanceof DiskStore disk
+                && disk.refill() == Refill.BRIEF
+                && priorities().defersMisses();
+    }
 
-synchronized Priorities update(Facts now) {
+    synchronized Priorities update(Facts now) {
         count(now);
         if (now.backlogBytes > MIN_BACKLOG_BYTES || now.backlogBytes < backlogEnd - now.applied) {
             backlogEnd = now.applied + now.backlogBytes; // it is lowered if the link or the keyspace has changed
@@ -127,7 +133,8 @@ synchronized Priorities update(Facts now) {
         boolean isWarming = now.isRefilling() && warmingMillis < MAX_WARMING_MILLIS;
         Phase phase = isBehind ? Phase.CATCHING_UP : isWarming ? Phase.WARMING : Phase.NORMAL;
         boolean goesFirst = phase == Phase.WARMING && now.refill == Refill.BRIEF && warmingMillis < REFILL_FIRST_MILLIS;
-last = new Priorities(phase, isBehind && !isBacklogLong && !isOverdue, phase != Phase.NORMAL && !isOverdue, goesFirst);
+        last = new Priorities(
+                phase, isBehind && !isBacklogLong && !isOverdue, phase != Phase.NORMAL && !isOverdue, goesFirst);
         return last;
     }
 

@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.disk;
 
-import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
 import io.cairn.engine.rows.cache.RowCache;
@@ -67,7 +67,7 @@ final class CacheRefill {
     private volatile @Nullable Thread thread;
     private volatile int scanThreads = WarmupPace.THREADS;
     private volatile boolean isBrief;
-private long lastSaveMillis = Long.MIN_VALUE;
+    private long lastSaveMillis = Long.MIN_VALUE;
 
     /** @param warmers creates a warmer, given the column families whose scans are dispensable at any moment */
     CacheRefill(
@@ -103,9 +103,11 @@ private long lastSaveMillis = Long.MIN_VALUE;
         }
     }
 
-    Refill state() { return !isRunning() ? Refill.NONE : isBrief ? Refill.BRIEF : Refill.OTHER; }
+    Refill state() {
+        return !isRunning() ? Refill.NONE : isBrief ? Refill.BRIEF : Refill.OTHER;
+    }
 
-private boolean isRunning() {
+    private boolean isRunning() {
         Thread running = thread;
         return running != null && running.isAlive();
     }
@@ -147,7 +149,7 @@ private boolean isRunning() {
         }
         collections.acceptRequests();
         isBrief = isShort();
-if (isBrief) {
+        if (isBrief) {
             // Further threads would only delay the JIT compiler, for whose code they are waiting.
             scanThreads = Math.min(scanThreads, Runtime.getRuntime().availableProcessors());
         }

@@ -1,6 +1,5 @@
 package io.cairn.engine.rows.disk;
 
-import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Compactions;
@@ -17,6 +16,7 @@ import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowFiles;
@@ -350,7 +350,9 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public Refill refill() { return caches.refillState(); }
+    public Refill refill() {
+        return caches.refillState();
+    }
 
     @Override
     public int touchMetas(int namespace, int[] hashes, int count) {

@@ -1,10 +1,10 @@
 package io.cairn.engine.rows.disk;
 
-import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
@@ -221,7 +221,9 @@ final class StoreCaches {
         }
     }
 
-    Refill refillState() { return refill == null ? Refill.NONE : refill.state(); }
+    Refill refillState() {
+        return refill == null ? Refill.NONE : refill.state();
+    }
 
     /** Records that clients are using a set, hash or sorted set, which a refill in progress then loads first. */
     void inUse(long version) {

@@ -1,6 +1,5 @@
 package io.cairn.engine.keyspace.state;
 
-import io.cairn.engine.rows.Refill;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MAX_DEFERRED_MILLIS;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MAX_WARMING_MILLIS;
 import static io.cairn.engine.keyspace.state.PhaseTracker.MIN_BACKLOG_BYTES;
@@ -11,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.Phase;
 import io.cairn.engine.rows.Priorities;
+import io.cairn.engine.rows.Refill;
 import io.cairn.platform.time.Clock;
 import io.cairn.testing.Seeded;
 import java.util.Random;
@@ -102,15 +102,15 @@ class PhaseTrackerTest {
     }
 
     @Test
-void missesWaitOnlyForTheFirstSecondsOfABriefRefill() {
-refill = Refill.BRIEF;
-assertEquals(SHORT, after(0, 0, MIB));
-assertEquals(new Priorities(Phase.WARMING, false, true, true), after(1000, MIB, 0));
-assertTrue(after(PhaseTracker.REFILL_FIRST_MILLIS - 1, 0, 0).defersMisses());
-assertEquals(WARMING, after(1, 0, 0));
-}
+    void missesWaitOnlyForTheFirstSecondsOfABriefRefill() {
+        refill = Refill.BRIEF;
+        assertEquals(SHORT, after(0, 0, MIB));
+        assertEquals(new Priorities(Phase.WARMING, false, true, true), after(1000, MIB, 0));
+        assertTrue(after(PhaseTracker.REFILL_FIRST_MILLIS - 1, 0, 0).defersMisses());
+        assertEquals(WARMING, after(1, 0, 0));
+    }
 
-@Test
+    @Test
     void aReplicaThatLagsForeverAlternates() {
         for (int round = 0; round < 3; round++) {
             assertEquals(LONG, after(round == 0 ? 0 : 1, 1, SHORT_BACKLOG_BYTES));

@@ -24,12 +24,17 @@ import java.lang.ref.WeakReference;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -319,6 +324,21 @@ class WriteBufferTest {
         assertEquals(4, attempts.get());
         rows.add(meta("k", "other"));
         rows.flush();
+    }
+
+    /** The JVM would free the chunks that the pool drops only in a full collection. */
+    @Test
+    void flushesReuseTheChunksOfTwoFullMemtables() {
+        int memtableChunks = 24;
+        rows = new WriteBuffer((memtable, progress) -> {}, (long) memtableChunks * Chunks.BYTES, directory, 0);
+        Set<ByteBuffer> allocated = Collections.newSetFromMap(new IdentityHashMap<>());
+        int chunks = 2 * (int) (Memtable.directBytes(memtableChunks));
+        for (int flush = 0; flush < 3; flush++) {
+            List<ByteBuffer> used = Stream.generate(Chunks::take).limit(chunks).toList();
+            allocated.addAll(used);
+            used.forEach(Chunks::recycle);
+        }
+        assertEquals(chunks, allocated.size());
     }
 
     private byte[] find(String key) {

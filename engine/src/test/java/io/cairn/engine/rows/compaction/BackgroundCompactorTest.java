@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.ManualCompaction;
 import io.cairn.engine.rows.ManualCompaction.Result;
+import io.cairn.engine.rows.Phase;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -127,6 +129,21 @@ final class BackgroundCompactorTest {
 
     private ManualCompaction.Status status() {
         return store.compactions().manual().status();
+    }
+
+    @Test
+    void onlyAManualCompactionRunsWhileUpkeepIsDeferred() {
+        open();
+        writeFiles(8, FILE_ROWS / 2);
+        long bytes = store.fileBytes();
+        store.obey(() -> new Priorities(Phase.CATCHING_UP, true, true, false));
+        idle(30);
+        assertEquals(bytes, store.fileBytes());
+
+        store.compactions().manual().start();
+        idle(30);
+        assertFalse(status().isInProgress());
+        assertTrue(store.fileBytes() < 0.6 * bytes);
     }
 
     // ---- garbage

@@ -8,7 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.KeyFilterState;
+import io.cairn.engine.rows.Phase;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
+import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.rocks.RocksOptions;
@@ -18,11 +22,14 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The refill of a store whose keys and elements fit into the row cache. */
@@ -101,6 +108,38 @@ class CacheRefillTest {
         assertEquals(count, store.stats().get("row_cache_rows"));
         assertNull(store.get(Family.ROWS, element(count), ReadMode.MEMORY));
         assertEquals(0, store.stats().get("element_cache_misses"));
+    }
+
+    @Test
+    void waitsForAShortBacklogButNotForALongOne() {
+        load(100);
+        AtomicReference<Priorities> phase = new AtomicReference<>(new Priorities(Phase.CATCHING_UP, true, true, false));
+        Semaphore asked = new Semaphore(0);
+        store.obey(() -> {
+            asked.release(Thread.currentThread().getName().equals("cache-refill") ? 1 : 0);
+            return phase.get();
+        });
+        store.refillCaches(row -> -1);
+        asked.acquireUninterruptibly(3);
+        assertEquals(Refill.OTHER, store.refill());
+        assertEquals(0, store.stats().get("row_cache_rows"));
+        store.maintainKeyFilter();
+        assertEquals(KeyFilterState.READY, store.keyFilterState(), "a missing filter is built in every phase");
+
+        phase.set(new Priorities(Phase.CATCHING_UP, false, true, false));
+        awaitRefill();
+        assertEquals(100, store.stats().get("row_cache_rows"));
+        assertEquals(Refill.NONE, store.refill());
+    }
+
+    @Test
+    @Timeout(120)
+    void closingDoesNotWaitForThePhase() {
+        load(100);
+        store.obey(() -> new Priorities(Phase.CATCHING_UP, true, true, false));
+        store.refillCaches(row -> -1);
+        store.close();
+        assertEquals(Refill.NONE, store.refill());
     }
 
     private void load(int count) {

@@ -12,6 +12,8 @@ import io.cairn.engine.keyspace.Encoding;
 import io.cairn.engine.keyspace.MetaRow;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.HeadAttributes;
+import io.cairn.engine.rows.Phase;
+import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowHash;
@@ -192,6 +194,18 @@ class OverwritesTest {
         missHeads(20, KEYS);
         maintain();
         assertTrue(stat("bytes") > 0);
+    }
+
+    @Test
+    void itsScanWaitsWhileUpkeepIsDeferred() {
+        fill(10, 0);
+        store.obey(() -> new Priorities(Phase.CATCHING_UP, false, true, false));
+        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
+        maintain();
+        assertEquals(0, stat("scans"));
+        store.obey(() -> Priorities.NORMAL);
+        maintain();
+        assertEquals(KEYS, known());
     }
 
     @Test

@@ -1,9 +1,9 @@
 package io.cairn.server.execution;
 
-import io.cairn.engine.keyspace.state.PhaseTracker;
 import io.cairn.engine.keyspace.batch.EngineContext;
 import io.cairn.engine.keyspace.batch.RowPrefetcher;
 import io.cairn.engine.keyspace.lock.BlockingBatch;
+import io.cairn.engine.keyspace.state.PhaseTracker;
 import io.cairn.engine.rows.Need;
 import io.cairn.server.blocking.Waiters;
 import io.cairn.server.command.CommandTable;
@@ -58,8 +58,8 @@ public final class Scheduler implements AutoCloseable {
     private final ConditionPoller conditions;
     private final Transactions transactions;
     private final IntPredicate busy;
-private final PhaseTracker phases;
-private volatile boolean holdsMisses;
+    private final PhaseTracker phases;
+    private volatile boolean holdsMisses;
 
     /**
      * Creates the pool. {@code busy} tests whether a lock owner is running a script
@@ -75,7 +75,7 @@ private volatile boolean holdsMisses;
             IntPredicate busy) {
         this.transactions = transactions;
         this.busy = busy;
-this.phases = context.phases();
+        this.phases = context.phases();
         prefetcher = new RowPrefetcher(context);
         pool = new WorkerPool(
                 context,
@@ -101,10 +101,10 @@ this.phases = context.phases();
         Runnable onPool =
                 () -> schedule(new PooledRun(session, requests, heapBytes, mayReturn, prefetcher, busy, completion));
         if (mayReturn && lane(session, requests.getFirst().entry()) == WorkerPool.Lane.DISK && waitsForRefill()) {
-park(() -> !waitsForRefill(), onPool);
-return;
-}
-if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
+            park(() -> !waitsForRefill(), onPool);
+            return;
+        }
+        if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
             onPool.run();
             return;
         }
@@ -121,13 +121,15 @@ if (!mayReturn || heapBytes > 0 || !prefetcher.hasPointReader()) {
     }
 
     /** From the moment that the disk threads are busy, all misses wait for as long as the phase defers them. */
-private boolean waitsForRefill() {
-boolean holds = phases.defersMisses() && (holdsMisses || pool.isDiskBusy());
-if (holds != holdsMisses) { holdsMisses = holds; }
-return holds;
-}
+    private boolean waitsForRefill() {
+        boolean holds = phases.defersMisses() && (holdsMisses || pool.isDiskBusy());
+        if (holds != holdsMisses) {
+            holdsMisses = holds;
+        }
+        return holds;
+    }
 
-/** Number of clients waiting for a thread. */
+    /** Number of clients waiting for a thread. */
     public int waiting() {
         return pool.waiting();
     }

@@ -1,8 +1,13 @@
 package io.cairn.server.persistence;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.TestClock;
+import io.cairn.engine.rows.DiskReads;
+import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.testing.nodes.Endpoint;
+import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
@@ -10,10 +15,13 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cache misses after a start do not depend on the progress of the refill. */
+/** Cache misses after a start wait for the refill only if the server is busy, and only briefly. */
 final class StalledRefillIT {
     private static final int KEYS = 200_000;
     private static final int KEYS_PER_COMMAND = 1000;
@@ -22,8 +30,8 @@ final class StalledRefillIT {
     @TempDir
     Path directory;
 
-    @Test
-    void everyMissIsAnswered() throws IOException {
+    @BeforeEach
+    void load() throws IOException {
         try (RunningServer server = start();
                 RespClient client = new RespClient(server.port())) {
             for (int from = 0; from < KEYS; from += KEYS_PER_COMMAND) {
@@ -34,6 +42,10 @@ final class StalledRefillIT {
                 client.succeed(command.toArray());
             }
         }
+    }
+
+    @Test
+    void everyMissOfOneClientIsAnswered() throws IOException {
         try (RunningServer server = start();
                 RespClient client = new RespClient(server.port())) {
             // The refill adds its rows between commits, so it cannot continue meanwhile.
@@ -44,6 +56,65 @@ final class StalledRefillIT {
                     throw new UncheckedIOException(e);
                 }
             });
+        }
+    }
+
+    @Test
+    void missesWaitForTwoSecondsOnceTheDiskThreadsAreBusy() throws IOException {
+        CompletableFuture<Void> refill = new CompletableFuture<>();
+        CompletableFuture<Void> misses = new CompletableFuture<>();
+        Semaphore missing = new Semaphore(0);
+        DiskReads.injectFaults(mode -> {
+            String thread = Thread.currentThread().getName();
+            if (!mode.mayWait()) {
+                throw WouldBlockException.INSTANCE;
+            }
+            if (thread.equals("cache-refill")) {
+                refill.join();
+            } else if (thread.startsWith("disk-")) {
+                missing.release();
+                misses.join();
+            }
+        });
+        TestClock clock = TestClock.stopped(System.currentTimeMillis());
+        try (RunningServer server = RunningServer.start(
+                        clock,
+                        "--dir",
+                        directory.toString(),
+                        "--rocksdb-row-cache-bytes",
+                        "64mb",
+                        "--disk-threads",
+                        "2");
+                RespClient first = new RespClient(server.port());
+                RespClient second = new RespClient(server.port());
+                RespClient late = new RespClient(server.port());
+                RespClient operator = new RespClient(server.port())) {
+            try {
+                Await.await("the refill", server.context().phases()::defersMisses);
+                assertTrue(operator.text("INFO", "rows").contains("engine_phase:warming"));
+                for (RespClient busy : List.of(first, second)) {
+                    busy.send("GET", "key:1");
+                    busy.flush();
+                    missing.acquireUninterruptibly();
+                }
+                late.send("GET", "key:99999");
+                late.flush();
+                Await.await(
+                        "the late request",
+                        () -> operator.text("CLIENT", "LIST").split("cmd=get", -1).length == 4);
+                misses.complete(null);
+                assertEquals("1", Endpoint.format(first.receive()));
+                assertEquals("1", Endpoint.format(second.receive()));
+                assertEquals("1", operator.text("GET", "key:1"));
+                assertTrue(operator.text("INFO", "rows").contains("rows_row_cache_rows:1\r"));
+
+                clock.advance(2000);
+                assertEquals("99999", Endpoint.format(late.receive()));
+            } finally {
+                misses.complete(null);
+                refill.complete(null);
+                DiskReads.injectFaults(null);
+            }
         }
     }
 

@@ -369,8 +369,8 @@ final class OldRowsIT {
         assertFalse(passesReferenceCheck(replica));
     }
 
-    private static boolean passesReferenceCheck(Node node) {
-        node.server().scheduler().runRound("reference-check");
+    private static boolean passesReferenceCheck(Node node) throws IOException {
+        Await.awaitText("engine_phase:normal", () -> node.text("INFO", "rows"));
         node.server().scheduler().runRound("reference-check");
         assertEquals(
                 0, Objects.requireNonNull(keyspace(node).hints()).unchecked().count());

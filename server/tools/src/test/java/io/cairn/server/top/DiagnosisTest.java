@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.tool.InfoFields;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -43,5 +44,17 @@ class DiagnosisTest {
         assertEquals(cause, limit.cause(), limit::toString);
         assertTrue(limit.description().startsWith(start), limit::toString);
         assertTrue(limit.description().length() <= 80, limit::toString);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"engine_phase:catching_up,1", "engine_phase:normal,0", "uptime_in_seconds:1,0"})
+    void namesAPhaseOtherThanTheNormalOne(String field, int count) {
+        InfoFields after = InfoFields.parse((NODE + field).replace(" ", "\r\n"));
+        NodeLoad node = NodeLoad.of("127.0.0.1:6379", new Interval(InfoFields.parse(""), after, 1), List.of(), null);
+        assertEquals(
+                Collections.nCopies(count, "Phase of 127.0.0.1:6379: catching up"),
+                LoadText.lines(new LoadReport(node.limit(), List.of(node)), 1).stream()
+                        .filter(line -> line.startsWith("Phase"))
+                        .toList());
     }
 }
