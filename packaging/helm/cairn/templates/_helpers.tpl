@@ -275,7 +275,7 @@ envFrom:
 {{- end }}
 {{- end }}
 
-{{/* The value is missing after an upgrade from an earlier chart with --reuse-values. */}}
+{{/* With --reuse-values, an installation keeps the values of its first chart through all upgrades, and those may lack it. */}}
 {{- define "cairn.replicationUser" -}}
 {{ .Values.auth.replicationUser | default "none" }}
 {{- end }}

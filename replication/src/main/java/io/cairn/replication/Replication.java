@@ -132,7 +132,6 @@ public final class Replication {
                 .admission()
                 .throttleCheck(() -> throttle.isOn()
                         && throttle.isExceeded(engine.offset(), engine.clock().monotonicMillis()));
-        engine.context().formerReplicaCheck(feeds::hasFormerRelease);
         engine.onRenewal(() -> feeds.dropAll("the WAL was reopened"));
     }
 

@@ -2,7 +2,6 @@ package io.cairn.replication.peer;
 
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,8 +9,7 @@ import org.jspecify.annotations.Nullable;
  * answers with a {@link Greeting}, and every message on the cluster bus carries it.
  *
  * <pre>
- *   0  releases up to 1.3
- *   1  releases 1.4 and 1.5, see {@link UnnumberedProtocol}
+ *   0  releases up to 1.5, which announce no number
  *   2  release 2.0: the number itself, the IDs of data sets, the login on the bus, and {@link SideMessage#COMMITTED}
  *   3  release 3.0: a larger {@link SharedDocument}, of which a replica receives only the changes
  * </pre>
@@ -21,8 +19,7 @@ import org.jspecify.annotations.Nullable;
  * {@link #CURRENT}. What depends on a node's configuration or role is one of the {@link Capabilities} instead.
  *
  * <p>The refusal names the older node and the remedy. A primary logs it and sends it as the reply to PSYNC, and a replica
- * shows it in {@code link_refused_reason}. A replica that may not run INFO cannot tell a primary of release 1.2 or 1.3
- * from one of 1.5, and follows it.
+ * shows it in {@code link_refused_reason}.
  *
  * <p><i>Immutable.</i>
  */
@@ -31,42 +28,31 @@ public final class Protocol {
     public static final int CURRENT = 3;
 
     /** The oldest number with which this release works. */
-    public static final int OLDEST = 1;
-
-    /** The first number that includes {@link SideMessage#COMMITTED}. */
-    public static final int REPORTS_COMMITS = 2;
-
-    /**
-     * The first number with which a logged XIDMPRECORD replaces a message that the replica still tracks. An earlier release
-     * refuses that, and needs XADD with IDMP.
-     */
-    public static final int REPLACES_MESSAGES = 2;
+    public static final int OLDEST = 2;
 
     /** The first number that accepts the changes of a {@link SharedDocument}, and one of its maximum length. */
     public static final int LARGE_DOCUMENTS = 3;
 
-    private static final String PREVIOUS_RELEASE = "1.5";
+    private static final String PREVIOUS_RELEASE = "2.0";
+
+    /** A node without a number recognizes a Cairn node only by this capability. Otherwise it would pass for Redis. */
+    private static final String FORMER_IDS = "former-ids";
 
     private Protocol() {}
 
     /** The capabilities with which this node introduces itself to a primary. */
     public static List<String> introduction() {
-        return Stream.concat(Stream.of(Capabilities.PROTOCOL + CURRENT), UnnumberedProtocol.CAPABILITIES.stream())
-                .toList();
+        return List.of(Capabilities.PROTOCOL + CURRENT, FORMER_IDS);
     }
 
     /** Whether a capability identifies its sender as a Cairn node, which then expects a {@link Greeting}. */
     public static boolean isIntroduction(String capability) {
-        return Capabilities.protocolIn(capability) > 0 || UnnumberedProtocol.isIntroduction(capability);
+        return Capabilities.protocolIn(capability) > 0 || capability.equals(FORMER_IDS);
     }
 
     /** Returns the number of a Cairn replica that has announced these capabilities. */
     public static int ofReplica(Set<String> capabilities) {
-        return capabilities.stream()
-                .mapToInt(Capabilities::protocolIn)
-                .filter(number -> number > 0)
-                .max()
-                .orElseGet(() -> UnnumberedProtocol.ofReplica(capabilities));
+        return capabilities.stream().mapToInt(Capabilities::protocolIn).max().orElse(0);
     }
 
     /**

@@ -15,8 +15,7 @@ import java.util.function.BooleanSupplier;
  * logged after {@code min-replicas-to-ack} was raised are never judged by the earlier setting.
  *
  * <p>A primary reports the horizon ten times per second ({@code +COMMITTED}). The target of a manual failover is exempt
- * from the limit. A limited replica is given a new replication ID only after the first commit under it. Release 1.5
- * reports no horizon, so in a group its replicas serve no changes, and do not limit their own replicas.
+ * from the limit. A limited replica is given a new replication ID only after the first commit under it.
  *
  * <p><i>Thread-safe.</i>
  */

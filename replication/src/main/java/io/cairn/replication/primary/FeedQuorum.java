@@ -3,11 +3,9 @@ package io.cairn.replication.primary;
 import io.cairn.engine.keyspace.ack.ReadProbes;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.SideMessage;
-import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.Eligibility;
 import io.cairn.replication.quorum.Follower;
 import io.cairn.replication.quorum.Leader;
-import io.cairn.replication.quorum.Membership;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Report;
 import io.cairn.wal.Wal;
@@ -31,16 +29,13 @@ public final class FeedQuorum implements MessageSource {
     private final PeerChannel peer;
     private final Wal wal;
     private final ReadProbes probes;
-    private final boolean wantsMembers;
     private @Nullable Report announcement; // the last one that was picked up
     private long duePosition = -1; // where it is to be sent, or -1 if it has been
     private boolean isCaughtUp;
     private long probePosition = -1; // where a probe is to be sent, or -1 if none is
     private long sentProbe;
 
-    /** @param wantsMembers see {@link UnnumberedProtocol#WANTS_MEMBERS} */
-    FeedQuorum(Leader leader, QuorumHello hello, PeerChannel peer, Wal wal, ReadProbes probes, boolean wantsMembers) {
-        this.wantsMembers = wantsMembers;
+    FeedQuorum(Leader leader, QuorumHello hello, PeerChannel peer, Wal wal, ReadProbes probes) {
         this.probes = probes;
         this.leader = leader;
         this.follower = leader.attach(hello);
@@ -113,22 +108,12 @@ public final class FeedQuorum implements MessageSource {
             }
             duePosition = -1;
             if (announcement != null && acceptsMessages()) {
-                send(announcement);
+                peer.send(SideMessage.ANNOUNCEMENT.line(announcement.encode()));
             }
             if (!isCaughtUp) {
                 isCaughtUp = true;
                 leader.caughtUp(follower);
             }
-        }
-    }
-
-    private void send(Report report) {
-        peer.send(SideMessage.ANNOUNCEMENT.line(report.encode()));
-        Membership membership = report.membership();
-        if (wantsMembers && membership != null) {
-            peer.send(UnnumberedProtocol.membersMessage(membership.quorums().stream()
-                    .flatMap(quorum -> quorum.members().stream())
-                    .toList()));
         }
     }
 

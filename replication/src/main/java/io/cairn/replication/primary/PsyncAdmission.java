@@ -7,7 +7,6 @@ import io.cairn.replication.peer.Greeting;
 import io.cairn.replication.peer.PeerChannel;
 import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.Leader;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.snapshot.chunk.ChunkPosition;
@@ -227,8 +226,7 @@ public final class PsyncAdmission {
                     quorumHello,
                     feed.peer(),
                     wal,
-                    engine.context().committed().probes(),
-                    feed.hello().accepts(UnnumberedProtocol.WANTS_MEMBERS)));
+                    engine.context().committed().probes()));
         }
         return phase == Leader.Phase.LEADING || phase == Leader.Phase.STOPPED;
     }
@@ -326,12 +324,10 @@ public final class PsyncAdmission {
 
     /** Returns the reply to the introduction of a Cairn replica. */
     public Greeting greeting(ReplicaHello hello) {
-        Greeting own = new Greeting(
-                ids(engine.identity(), engine.wal().start()),
-                feeds.dialects().history().toString(),
-                Protocol.CURRENT,
-                engine.dataSet());
-        return UnnumberedProtocol.readableBy(hello.protocol(), own);
+        String ids = ids(engine.identity(), engine.wal().start());
+        return hello.protocol() < Protocol.OLDEST
+                ? new Greeting(ids, null, 0, null) // it would fail to parse the fields, and never see its refusal
+                : new Greeting(ids, feeds.dialects().history().toString(), Protocol.CURRENT, engine.dataSet());
     }
 
     private static String ids(WalIdentity identity, long from) {

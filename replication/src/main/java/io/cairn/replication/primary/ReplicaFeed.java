@@ -8,7 +8,6 @@ import io.cairn.replication.peer.ApplyLag;
 import io.cairn.replication.peer.BriefWait;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.PeerChannel;
-import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.SyncProgress;
 import io.cairn.replication.quorum.Eligibility;
@@ -131,7 +130,7 @@ public final class ReplicaFeed {
         this.boundaries = new RecordBoundaries(wal, this::limit);
         this.heartbeats = new FeedHeartbeats(peer, boundaries, feeds::newestOffset);
         this.messages = new FeedMessages(peer, boundaries);
-        this.horizon = hello.heartbeats() && hello.protocol() >= Protocol.REPORTS_COMMITS && !hello.isFetching()
+        this.horizon = hello.heartbeats() && hello.isIntroduced() && !hello.isFetching()
                 ? new FeedHorizon(peer, boundaries, feeds.horizon())
                 : null;
         SharedDocument shared = feeds.messages().document();

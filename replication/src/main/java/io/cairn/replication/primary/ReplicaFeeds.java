@@ -7,7 +7,6 @@ import io.cairn.engine.replay.UnconfirmedTail;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.platform.time.Clock;
 import io.cairn.replication.peer.Capabilities;
-import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.ReplicationSettings;
 import io.cairn.replication.peer.SharedDocument;
 import io.cairn.replication.peer.SideMessage;
@@ -131,17 +130,6 @@ public final class ReplicaFeeds {
     /** The replicas, in the order in which they connected. */
     public List<ReplicaFeed> all() {
         return List.copyOf(feeds);
-    }
-
-    /** Whether a replica runs a release that cannot {@linkplain Protocol#REPLACES_MESSAGES replace messages}. */
-    public boolean hasFormerRelease() {
-        for (ReplicaFeed feed : feeds) {
-            int protocol = feed.hello().protocol();
-            if (protocol >= Protocol.OLDEST && protocol < Protocol.REPLACES_MESSAGES) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /** The total WAL bytes sent to replicas. */

@@ -3,7 +3,6 @@ package io.cairn.replication.primary;
 import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.Greeting;
 import io.cairn.replication.peer.Protocol;
-import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.snapshot.rdb.RdbDialect;
 import java.util.ArrayList;
@@ -173,8 +172,7 @@ public record ReplicaHello(
         if (FLAGS.contains(known)
                 || (known.matches(Capabilities.MESSAGE + "[a-z-]{1,32}") && announced.size() < MAX_CAPABILITIES)
                 || (known.startsWith(Capabilities.SNAPSHOT_FILES) && storeProfile() == null)
-                || Protocol.isIntroduction(known)
-                || UnnumberedProtocol.isEvidence(known)) {
+                || Protocol.isIntroduction(known)) {
             announced.add(known);
         }
         List<String> all = new ArrayList<>(ids);

@@ -8,7 +8,6 @@ import io.cairn.replication.peer.Capabilities;
 import io.cairn.replication.peer.Greeting;
 import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.ReplicationSettings;
-import io.cairn.replication.peer.UnnumberedProtocol;
 import io.cairn.replication.quorum.QuorumHello;
 import io.cairn.replication.quorum.Voter;
 import io.cairn.wal.WalIdentity;
@@ -58,8 +57,7 @@ final class Handshake {
         QUORUM,
         HEARTBEATS,
         RUN_ID,
-        INFO,
-        RELEASE
+        INFO
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(Handshake.class);
@@ -75,7 +73,6 @@ final class Handshake {
     private boolean introduced;
     private boolean acceptsVersion;
     private @Nullable WalIdentity reportedIds;
-    private @Nullable Greeting greeting;
     private int protocol;
     private DialectHistory dialects = DialectHistory.NONE; // also those of Valkey
     private @Nullable PrimaryHistory primary;
@@ -239,14 +236,7 @@ final class Handshake {
                     awaited.add(Step.MODULES);
                     return List.of(command("INFO", "modules"));
                 }
-                if (greeting != null && protocol == 0) {
-                    awaited.add(Step.RELEASE);
-                    return List.of(command("INFO", "server"));
-                }
             }
-            case RELEASE ->
-                protocol = UnnumberedProtocol.ofPrimary(
-                        Objects.requireNonNull(greeting), PrimaryHistory.field(line, "cairn_version:"));
         }
         return List.of();
     }
@@ -256,7 +246,6 @@ final class Handshake {
         if (received == null) {
             return;
         }
-        greeting = received;
         protocol = received.protocol();
         reportedIds = PrimaryHistory.ids("+OK " + received.ids());
         dataSet = received.dataSet() == null ? null : DataSetId.parse(received.dataSet());

@@ -4,7 +4,6 @@ import io.cairn.engine.Engine;
 import io.cairn.engine.keyspace.ack.CommittedOffset;
 import io.cairn.engine.resp.ProtocolException;
 import io.cairn.platform.time.Clock;
-import io.cairn.replication.peer.Protocol;
 import io.cairn.replication.peer.SideMessage;
 import io.cairn.replication.quorum.Voter;
 import java.io.IOException;
@@ -33,7 +32,6 @@ final class Streaming {
     private final Backpressure backpressure;
     private @Nullable LinkStream stream;
     private @Nullable OffsetQuery query;
-    private boolean reportsCommits; // whether the primary sends its committed offset
 
     Streaming(LinkContext context, LinkConnection link, CatchUp catchUp, Voter voter) {
         this.context = context;
@@ -51,7 +49,6 @@ final class Streaming {
     void negotiated(Handshake completed) {
         acknowledgements.connected(completed);
         link.timeout.connected(completed.answersHeartbeats());
-        reportsCommits = completed.answersHeartbeats() && completed.protocol() >= Protocol.REPORTS_COMMITS;
     }
 
     /** Sets the offset that this node must reach to have caught up. */
@@ -80,7 +77,7 @@ final class Streaming {
         int attempt = link.attempt();
         engine.context()
                 .committed()
-                .upstream(reportsCommits ? CommittedOffset.UNREPORTED : CommittedOffset.UNSUPPORTED);
+                .upstream(link.timeout.hasHeartbeats() ? CommittedOffset.UNREPORTED : CommittedOffset.UNSUPPORTED);
         boolean hasQuorumMessages = link.quorum.online(link.channel());
         stream = LinkStream.open(
                 context,

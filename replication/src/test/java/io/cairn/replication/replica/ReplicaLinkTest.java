@@ -46,7 +46,6 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the replica's side of the replication protocol on one thread, with the test acting as the primary. */
@@ -445,16 +444,12 @@ class ReplicaLinkTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"'', 1.1.0, false", "' json-dialects=', 1.3.0, false", "' json-dialects=', 1.5.0, true"})
-    void followsAPrimaryWithoutAProtocolNumberOnlyIfItIsThePreviousRelease(
-            String fields, String version, boolean follows) {
+    @ValueSource(strings = {"", " json-dialects="})
+    void refusesAPrimaryWithoutAProtocolNumberByName(String fields) {
         follow();
         synchronizeWithoutInfo("+OK " + PRIMARY + fields);
-        String info = "# Server\r\ncairn_version:" + version + "\r\n";
-        String sent = answer("$" + info.length() + "\r\n" + info + "\r\n");
-        assertEquals(follows, sent.contains("PSYNC"), sent);
         String refusal = String.valueOf(link.refusal());
-        assertEquals(!follows, refusal.matches("primary .*:\\d+ runs .*upgrade it to release 1.5 first.*"), refusal);
+        assertTrue(refusal.matches("primary .*:\\d+ runs .*upgrade it to release 2.0 first.*"), refusal);
     }
 
     @Test

@@ -191,11 +191,6 @@ public final class BatchMode {
         return stream ? Long.MAX_VALUE : context.admission().capacityBytes();
     }
 
-    /** Returns whether a replica of the previous release is connected, for which some writes are logged in another form. */
-    public boolean hasFormerReplica() {
-        return !stream && context.hasFormerReplica();
-    }
-
     private boolean mayLog() {
         return context.primary() && context.writeError() == null;
     }

@@ -26,7 +26,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -74,7 +73,6 @@ public final class EngineContext {
     private volatile boolean primary = true;
     private volatile Announcements announcements = Announcements.NONE;
     private volatile boolean followed;
-    private volatile BooleanSupplier formerReplicaCheck = () -> false;
     private volatile boolean exportsIndexes;
     private volatile long announcedTo = -1;
     private volatile @Nullable AccessTable accessTable;
@@ -354,15 +352,6 @@ public final class EngineContext {
      */
     public boolean isFollowed() {
         return followed;
-    }
-
-    boolean hasFormerReplica() {
-        return formerReplicaCheck.getAsBoolean();
-    }
-
-    /** Sets the check whether a replica of the previous release is connected. It must not block. */
-    public void formerReplicaCheck(BooleanSupplier check) {
-        formerReplicaCheck = check;
     }
 
     /** Records that a replica has connected. */

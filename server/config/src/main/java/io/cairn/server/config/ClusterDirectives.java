@@ -25,7 +25,7 @@ public final class ClusterDirectives {
     public static final Directive BUS_PROTECTED_MODE = SECTION.directive(
                     Kind.YES_NO, "cluster-bus-port-protected-mode", "yes")
             .doc(
-                    "Whether peers on the cluster bus must log in if clients need a password. Redis, Valkey and Cairn 1.5 cannot, so they need no, or tls-cluster with tls-expected-peer-name, to join. With no, anybody who reaches the bus port can take over the node.");
+                    "Whether peers on the cluster bus must log in if clients need a password. Redis and Valkey cannot, so they need no, or tls-cluster with tls-expected-peer-name, to join. With no, anybody who reaches the bus port can take over the node.");
     public static final Directive BUS_OTHER_USER = SECTION.directive(Kind.TEXT, "cluster-bus-other-user", "")
             .doc(
                     "The next or former replication user, while the nodes change masteruser one at a time. The cluster bus then accepts and proves the passwords of this user too. Empty for none.");

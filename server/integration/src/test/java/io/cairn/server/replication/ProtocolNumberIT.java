@@ -16,7 +16,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a primary greets and admits the replicas of other releases, given the capabilities that those announce. */
 final class ProtocolNumberIT {
-    private static final String RELEASE_13 = "nacked-entries read-probes types:9 json-dialects= former-ids";
+    private static final String RELEASE_15 =
+            "large-writes nacked-entries read-probes types:9 json-dialects= former-ids";
 
     private static String introduce(RawClient replica, String capabilities) throws IOException {
         List<String> words = new ArrayList<>(List.of("REPLCONF", "listening-port", "7"));
@@ -27,11 +28,7 @@ final class ProtocolNumberIT {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "large-writes " + RELEASE_13 + ", ''",
-        "protocol=2, ' protocol=3( data-set=\\w+)?'",
-        "protocol=4, ' protocol=3( data-set=\\w+)?'"
-    })
+    @CsvSource({"protocol=2, ' protocol=3( data-set=\\w+)?'", "protocol=4, ' protocol=3( data-set=\\w+)?'"})
     void admitsThePreviousAndLaterReleases(String capabilities, String fields) throws IOException {
         try (RunningServer primary = RunningServer.start();
                 RawClient replica = primary.connect()) {
@@ -48,12 +45,13 @@ final class ProtocolNumberIT {
         try (RunningServer primary = RunningServer.start();
                 RespClient client = new RespClient(primary.port());
                 RawClient replica = primary.connect()) {
-            introduce(replica, RELEASE_13);
+            String greeting = introduce(replica, RELEASE_15);
+            assertTrue(greeting.matches("\\+OK \\w{40}"), greeting);
             String reply = replica.call("PSYNC", "?", "-1");
             assertTrue(
                     reply.startsWith("-NOMASTERLINK replica 127.0.0.1:7 runs a release of Cairn that is too old"),
                     reply);
-            assertTrue(reply.contains("upgrade it to release 1.5 first"), reply);
+            assertTrue(reply.contains("upgrade it to release 2.0 first"), reply);
             assertEquals("0", Await.field(client.text("INFO"), "connected_slaves"));
             assertEquals("0", Await.field(client.text("INFO"), "sync_full"));
         }
@@ -64,7 +62,7 @@ final class ProtocolNumberIT {
         try (RunningServer primary = RunningServer.start();
                 RespClient client = new RespClient(primary.port());
                 RawClient tool = primary.connect()) {
-            introduce(tool, RELEASE_13);
+            introduce(tool, RELEASE_15);
             tool.call("REPLCONF", "rdb-only", "1");
             tool.send(RawClient.request("SYNC"));
             Await.awaitInfo(client, "sync_full:1");

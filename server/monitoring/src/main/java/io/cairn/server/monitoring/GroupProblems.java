@@ -7,8 +7,7 @@ import io.cairn.server.info.InfoValues;
  *
  * <p>{@code settings_differ} is reported after a CONFIG SET if another node has other values of the shareable
  * directives, {@code maxmemory}, {@code min-replicas-to-ack} or {@code acl-pubsub-default}. {@code settings_not_shared}
- * is reported if {@code group_settings_local} is {@code no_quorum}, {@code cannot_store} or {@code too_large}, or if
- * {@code group_not_sharing} names a member.
+ * is reported if {@code group_settings_local} is {@code no_quorum}, {@code cannot_store} or {@code too_large}.
  *
  * <p>A cluster node is {@code joining} while it has {@code min-replicas-to-ack}, but no slots, no primary and no
  * replica that counts.
@@ -103,7 +102,7 @@ final class GroupProblems {
         }
         if (peers.contains("no_login")) {
             remedy.append(
-                    "Redis, Valkey and Cairn 1.5 need tls-cluster with tls-expected-peer-name, or cluster-bus-port-protected-mode no. ");
+                    "Redis and Valkey need tls-cluster with tls-expected-peer-name, or cluster-bus-port-protected-mode no. ");
         }
         if (peers.contains("protected_mode")) {
             remedy.append("Set a password on all nodes, or protected-mode no. ");
@@ -162,7 +161,7 @@ final class GroupProblems {
         } else if (obstacle.equals("too_few_voters")) {
             consequence = "the cluster would have no majority to elect a successor";
             remedy =
-                    "Start the primaries that are down. With fewer than three shards, the members of a shard vote only if no known node is Redis, Valkey or an earlier release.";
+                    "Start the primaries that are down. With fewer than three shards, the members of a shard vote only if no known node is Redis or Valkey.";
         } else if (snapshot.number("quorum_acks") > 0) {
             consequence = "writes would not resume, because that takes " + (snapshot.number("quorum_acks") + 1)
                     + " replicas that count, and it has " + snapshot.number("counting_replicas");
@@ -215,12 +214,6 @@ final class GroupProblems {
                         default ->
                             "Bring the other members back, which then receive the change. Repeat it if another node becomes the primary first.";
                     });
-        } else if (snapshot.has("group_not_sharing")) {
-            found.warning(
-                    "settings_not_shared",
-                    "Changes of directives and users do not reach " + snapshot.text("group_not_sharing")
-                            + ", so a failover can undo them.",
-                    "Upgrade those nodes. If one of them is the primary, hand over to a node that shares.");
         }
         logins(snapshot, found);
         if (snapshot.has("group_settings_rescued")) {

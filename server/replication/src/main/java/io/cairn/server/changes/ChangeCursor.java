@@ -27,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * the end of the WAL. It hides the deletion of another shard's keys, which the WAL marks. The cleanup of a failed import
  * and the flush of a node that leaves its shard are not marked, because a consumer must repeat them.
  *
- * <p>A primary of release 1.5 marks no deletions, so its slot migrations appear in the feed.
- *
  * <p><i>Confined to the calling thread.</i>
  */
 final class ChangeCursor {

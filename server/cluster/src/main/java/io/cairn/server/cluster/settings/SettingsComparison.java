@@ -122,15 +122,8 @@ public final class SettingsComparison {
         if (!isSharing()) {
             return;
         }
-        long changes = sharing.settings.changedCount();
-        fields.add("group_shared_settings", changes);
+        fields.add("group_shared_settings", sharing.settings.changedCount());
         fields.add("group_settings_format", document.isComplete() ? 2 : 1);
-        if (changes > 0) {
-            addIfAny(
-                    fields,
-                    "group_not_sharing",
-                    select(others, other -> !other.settings().isSharing()));
-        }
     }
 
     /** A node that is still loading has no digest of its users, and has reported nothing else either. */

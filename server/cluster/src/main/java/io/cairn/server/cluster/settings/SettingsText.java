@@ -56,7 +56,7 @@ final class SettingsText {
 
     private SettingsText() {}
 
-    /** The text in format 2. Format 1 is only read: from the files of release 1.3, and from a new group of release 1.5. */
+    /** The text in format 2. Format 1 is only read: from the files of releases 1.3 to 1.5. */
     static String encode(SettingsDocument document) {
         return StateFile.withChecksum(
                 FORMAT_2 + "\n" + header(document) + document.entries().text());

@@ -126,7 +126,7 @@ final class EntryWrites {
         if (trimmed) {
             call.notify(Event.STREAM, "xtrim", call.arg(1));
         }
-        if (production != null && message != null && !call.batch().mode().hasFormerReplica()) {
+        if (production != null && message != null) {
             production.log(call, idAt, id, message);
             trim.logSeparately(stream, trimmed);
         } else if (given != null && trim.isPlain() && !isConfigured) {
@@ -134,7 +134,7 @@ final class EntryWrites {
         } else {
             byte[][] exact = call.args().clone();
             exact[idAt] = given != null ? exact[idAt] : id.text();
-            trim.log(exact, stream, trimmed, message);
+            trim.log(exact, stream, trimmed);
         }
         return StreamCalls.id(id);
     }
@@ -191,7 +191,7 @@ final class EntryWrites {
             stream.store(call.db(), call.arg(1));
             call.notify(Event.STREAM, "xtrim", call.arg(1));
             if (!trim.isPlain()) {
-                trim.log(call.args().clone(), stream, true, null);
+                trim.log(call.args().clone(), stream, true);
             }
             call.changed(deleted);
         }

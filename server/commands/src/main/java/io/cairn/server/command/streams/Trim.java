@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Trim {
     private static final byte[] EXACTLY = "=".getBytes(StandardCharsets.US_ASCII);
-    private static final byte[] IDMP = "IDMP".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] MAXLEN = "MAXLEN".getBytes(StandardCharsets.US_ASCII);
     private static final byte[] XTRIM = "XTRIM".getBytes(StandardCharsets.US_ASCII);
     private static final int NODES_MAX = 100;
@@ -46,7 +45,6 @@ final class Trim {
     private int referencesAt;
     private @Nullable Deletion deletion;
     private @Nullable Production production;
-    private int unnamedAt = -1; // argument index of IDMPAUTO
     private int end;
 
     private Trim(Call call, boolean adding) {
@@ -91,7 +89,6 @@ final class Trim {
                     throw new CommandException("ERR syntax error, IDMP/IDMPAUTO specified multiple times");
                 }
                 production = Production.parse(call, at);
-                unnamedAt = call.is(at, "idmp") ? -1 : at;
                 at += call.is(at, "idmp") ? 2 : 1;
             } else if (adding) {
                 if (Ids.millisOfAny(call.arg(at)) == null) {
@@ -203,9 +200,8 @@ final class Trim {
      * have left entries between deleted ones.
      *
      * @param args a copy of the command's arguments, which this method modifies
-     * @param message the idempotent ID, which is logged explicitly because replicas may derive it differently
      */
-    void log(byte[][] args, StoredStream stream, boolean trimmed, byte @Nullable [] message) {
+    void log(byte[][] args, StoredStream stream, boolean trimmed) {
         if (approximate) {
             args[argument - 1] = EXACTLY;
         }
@@ -218,13 +214,10 @@ final class Trim {
             args[argument] = byLength ? Numbers.bytes(stream.length()) : first.text();
         }
         boolean isLoggedSeparately = references != null && (references != References.ACKED || !trimmed);
-        List<byte[]> effect = new ArrayList<>(args.length + 1);
+        List<byte[]> effect = new ArrayList<>(args.length);
         for (int i = 0; i < args.length; i++) {
             if (i != referencesAt || !isLoggedSeparately) {
-                effect.add(i == unnamedAt ? IDMP : args[i]);
-            }
-            if (i == unnamedAt + 1 && unnamedAt >= 0 && message != null) {
-                effect.add(message);
+                effect.add(args[i]);
             }
         }
         call.propagate(effect.toArray(byte[][]::new));

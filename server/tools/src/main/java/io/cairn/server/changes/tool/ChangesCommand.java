@@ -54,7 +54,6 @@ import picocli.CommandLine.Option;
             "An encrypted archive needs --archive-key-file. An archive has no WAL from before the start of a new history,"
                     + " as after a rollback or a full resync of the node that writes it.",
             "",
-            "Members of a group that run release 1.5 have no feed, and are skipped.",
             "",
             "For --snapshot, the server reads all keys, whatever the filter selects. With --db, it also prints a new"
                     + " snapshot after SWAPDB has replaced that database."
