@@ -1,6 +1,6 @@
 package io.cairn.server.config;
 
-import io.cairn.platform.text.ByteOrderMark;
+import io.cairn.platform.text.TextEncoding;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
@@ -23,11 +23,7 @@ public final class ConfigText {
 
     /** The lines of a file that is in UTF-8 or has a byte order mark. A line ends with LF, CR or CRLF. */
     public static List<byte[]> lines(byte[] file) {
-        ByteOrderMark mark = ByteOrderMark.of(file);
-        byte[] text = Arrays.copyOfRange(file, mark.length(), file.length);
-        if (!mark.charset().equals(StandardCharsets.UTF_8)) { // invalid UTF-8 must reach the caller as it is
-            text = new String(text, mark.charset()).getBytes(StandardCharsets.UTF_8);
-        }
+        byte[] text = TextEncoding.toUtf8(file);
         List<byte[]> lines = new ArrayList<>();
         int from = 0;
         for (int at = 0; at <= text.length; at++) {

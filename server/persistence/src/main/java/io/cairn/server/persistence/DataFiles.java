@@ -1,6 +1,7 @@
 package io.cairn.server.persistence;
 
 import io.cairn.engine.resp.ArgumentSplitter;
+import io.cairn.platform.text.TextEncoding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -32,7 +33,6 @@ import org.jspecify.annotations.Nullable;
  */
 public record DataFiles(Path named, List<Path> files) {
     private static final String MANIFEST = ".manifest";
-    private static final String BYTE_ORDER_MARK = "\uFEFF";
 
     /**
      * Returns the path of the append-only files in a data directory, for {@link #at}, or null if there are none.
@@ -148,8 +148,7 @@ public record DataFiles(Path named, List<Path> files) {
 
     private static DataFiles listedIn(Path manifest) throws IOException {
         Listing listing = new Listing(manifest);
-        String text = new String(Files.readAllBytes(manifest), StandardCharsets.UTF_8);
-        text.substring(text.startsWith(BYTE_ORDER_MARK) ? 1 : 0).lines().forEach(listing.lines::add);
+        TextEncoding.decode(Files.readAllBytes(manifest)).lines().forEach(listing.lines::add);
         return listing.files();
     }
 

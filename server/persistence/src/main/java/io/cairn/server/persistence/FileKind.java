@@ -1,6 +1,6 @@
 package io.cairn.server.persistence;
 
-import io.cairn.platform.text.ByteOrderMark;
+import io.cairn.platform.text.TextEncoding;
 import io.cairn.snapshot.rdb.ValkeyLz4Stream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -157,9 +157,10 @@ record FileKind(Form form, int start, Charset charset) {
 
     /** Commands are binary, so only UTF-16 is decoded. */
     private static FileKind marked(byte[] head) {
-        ByteOrderMark mark = ByteOrderMark.of(head);
-        boolean isUtf8 = mark.charset().equals(StandardCharsets.UTF_8);
-        return new FileKind(Form.LINES, mark.length(), isUtf8 ? StandardCharsets.ISO_8859_1 : mark.charset());
+        TextEncoding encoding = TextEncoding.of(head);
+        boolean isUtf8 = encoding.charset().equals(StandardCharsets.UTF_8);
+        return new FileKind(
+                Form.LINES, encoding.markBytes(), isUtf8 ? StandardCharsets.ISO_8859_1 : encoding.charset());
     }
 
     private static IOException unknown(Path file, String raw) {

@@ -1,6 +1,5 @@
 package io.cairn.server.tls;
 
-import io.cairn.platform.text.ByteOrderMark;
 import io.cairn.server.config.ConfigException;
 import io.cairn.server.config.Directive;
 import java.io.IOException;
@@ -50,8 +49,10 @@ record PemFile(Directive directive, Path path, List<PemObject> blocks) {
     }
 
     private static PemFile parse(Directive directive, Path path, byte[] bytes) {
-        // PEM is ASCII, so UTF-16 differs from it only by zero bytes.
-        String ascii = ByteOrderMark.removeAll(new String(bytes, StandardCharsets.ISO_8859_1).replace("\0", ""))
+        // PEM is ASCII, so its encodings differ only in other bytes, also if files of several encodings were
+        // concatenated.
+        String ascii = new String(bytes, StandardCharsets.ISO_8859_1)
+                .replaceAll("[\\x00\\x80-\\xFF]", "")
                 .replace("-----" + BEGIN, "-----\n" + BEGIN); // files concatenated without a final newline
         List<String> lines = ascii.lines().map(String::strip).toList();
         if (lines.stream()

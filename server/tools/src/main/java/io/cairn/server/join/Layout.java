@@ -1,9 +1,9 @@
 package io.cairn.server.join;
 
 import io.cairn.engine.entry.SlotRanges;
+import io.cairn.platform.text.TextEncoding;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
@@ -46,10 +46,9 @@ public record Layout(List<List<Address>> shards) {
 
     /** Reads a file with one line per shard. Blank lines and comments are ignored. */
     static Layout read(Path file) throws IOException {
-        String text = new String(Files.readAllBytes(file), StandardCharsets.UTF_8);
+        String text = TextEncoding.decode(Files.readAllBytes(file));
         try {
-            return new Layout(text.replace("\uFEFF", "")
-                    .lines()
+            return new Layout(text.lines()
                     .map(line -> line.replaceFirst("#.*", "").strip())
                     .filter(line -> !line.isEmpty())
                     .map(line -> Arrays.stream(line.split("\\s+"))

@@ -1,5 +1,5 @@
 /**
- * Text that people write and read: {@link io.cairn.platform.text.ByteOrderMark} for the files that they have saved, and
+ * Text that people write and read: {@link io.cairn.platform.text.TextEncoding} for the files that they have saved, and
  * {@link io.cairn.platform.text.Units} for the quantities that the status page and the tools show them. Any module may use
  * it.
  */

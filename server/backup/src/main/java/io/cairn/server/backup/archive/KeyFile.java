@@ -1,5 +1,6 @@
 package io.cairn.server.backup.archive;
 
+import io.cairn.platform.text.TextEncoding;
 import io.cairn.server.config.PrivateFile;
 import java.io.IOException;
 import java.io.InputStream;
@@ -71,7 +72,7 @@ public final class KeyFile {
         List<ArchiveKey> keys = new ArrayList<>();
         List<String> lines = text.lines().toList();
         for (int i = 0; i < lines.size(); i++) {
-            String line = lines.get(i).replace("\uFEFF", "").split("#", 2)[0].strip();
+            String line = lines.get(i).split("#", 2)[0].strip();
             Matcher quoted = QUOTED.matcher(line);
             byte[] secret = decode(quoted.matches() ? quoted.group(2) : line);
             if (secret != null) {
@@ -101,9 +102,7 @@ public final class KeyFile {
         if (bytes.length == ArchiveKey.BYTES && !isText(bytes)) {
             return HexFormat.of().formatHex(bytes) + "\n";
         }
-        boolean isUtf16 =
-                bytes.length >= 2 && ((bytes[0] == -1 && bytes[1] == -2) || (bytes[0] == -2 && bytes[1] == -1));
-        return new String(bytes, isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8);
+        return TextEncoding.decode(bytes);
     }
 
     /** Tells a short password or a comment from random bytes, which are text once in about a trillion keys. */

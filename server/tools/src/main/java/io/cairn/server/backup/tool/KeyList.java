@@ -1,10 +1,9 @@
 package io.cairn.server.backup.tool;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.cairn.engine.resp.ArgumentSplitter;
-import io.cairn.platform.text.ByteOrderMark;
+import io.cairn.platform.text.TextEncoding;
 import io.cairn.server.tool.ToolException;
 import io.cairn.snapshot.digest.KeyText;
 import java.io.IOException;
@@ -54,11 +53,7 @@ final class KeyList {
     /** Returns one character for each byte of the names, which are binary. Only UTF-16 is decoded. */
     private static String text(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            byte[] bytes = in.readAllBytes();
-            ByteOrderMark mark = ByteOrderMark.of(bytes);
-            byte[] rest = Arrays.copyOfRange(bytes, mark.length(), bytes.length);
-            return new String(
-                    mark.charset().equals(UTF_8) ? rest : new String(rest, mark.charset()).getBytes(UTF_8), ISO_8859_1);
+            return new String(TextEncoding.toUtf8(in.readAllBytes()), ISO_8859_1);
         }
     }
 

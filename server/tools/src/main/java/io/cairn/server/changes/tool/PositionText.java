@@ -1,6 +1,6 @@
 package io.cairn.server.changes.tool;
 
-import io.cairn.platform.text.ByteOrderMark;
+import io.cairn.platform.text.TextEncoding;
 import io.cairn.server.changes.Position;
 import io.cairn.server.tool.ToolException;
 import java.io.IOException;
@@ -43,10 +43,7 @@ final class PositionText {
         } catch (NoSuchFileException e) {
             return null;
         }
-        ByteOrderMark mark = ByteOrderMark.of(bytes);
-        List<String> lines = new String(bytes, mark.length(), bytes.length - mark.length(), mark.charset())
-                .lines()
-                .toList();
+        List<String> lines = TextEncoding.decode(bytes).lines().toList();
         Position position = null;
         for (int i = 0; i < lines.size(); i++) {
             String line = lines.get(i);
