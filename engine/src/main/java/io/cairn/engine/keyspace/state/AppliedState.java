@@ -499,6 +499,11 @@ public final class AppliedState {
         return row.put(moves).array();
     }
 
+    /** Returns the offset in the row {@link #APPLIED_KEY}, where it follows the format. */
+    static long offsetIn(byte[] applied) {
+        return ByteBuffer.wrap(applied).getLong(Byte.BYTES);
+    }
+
     /**
      * Decodes the stored state. Databases beyond the stored number get new namespaces.
      *

@@ -6,7 +6,6 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.engine.rows.RowView;
 import io.cairn.engine.rows.StorageException;
-import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +54,7 @@ public final class StateRows {
     /** See {@link Keyspace#durableOffset}. It needs no lock. */
     long durableOffset() {
         byte[] applied = store.persisted(Family.SYSTEM, AppliedState.APPLIED_KEY);
-        return applied == null ? -1 : ByteBuffer.wrap(applied).getLong(1);
+        return applied == null ? -1 : AppliedState.offsetIn(applied);
     }
 
     /** Writes a batch and the current state atomically. A failure stops all writes. */

@@ -41,7 +41,7 @@ public final class CommandTable {
         private final @Nullable Names subcommands;
         private final int flags;
         private final int onlyKey;
-        private final boolean plain;
+        private final boolean onlyDeclaredKeys;
         private final boolean simple;
         private final @Nullable ElementSpec elements;
 
@@ -60,13 +60,13 @@ public final class CommandTable {
                 throw new IllegalArgumentException(
                         "'" + command.name() + "' declares elements but does not have exactly one key");
             }
-            plain = onlyKey != NO_KEY
+            onlyDeclaredKeys = onlyKey != NO_KEY
                     && (is(Flag.WRITE) || is(Flag.READONLY))
                     && !is(Flag.EXCLUSIVE)
                     && !is(Flag.OFF_LOOP)
                     && !is(Flag.WHOLE_KEYSPACE)
                     && !is(Flag.BLOCKING);
-            simple = plain && SIMPLE_FLAGS.containsAll(command.flags());
+            simple = onlyDeclaredKeys && SIMPLE_FLAGS.containsAll(command.flags());
         }
 
         private static int onlyKey(List<KeySpec> specs) {
@@ -109,11 +109,11 @@ public final class CommandTable {
         }
 
         /** Whether the command accesses only its declared keys, so that it may run on any thread. */
-        public boolean isPlain() {
-            return plain;
+        public boolean usesOnlyDeclaredKeys() {
+            return onlyDeclaredKeys;
         }
 
-        /** Whether the command is plain, and has no flag for which the dispatcher treats it specially. */
+        /** Whether the command uses only its declared keys, and has no flag for which the dispatcher treats it specially. */
         public boolean isSimple() {
             return simple;
         }

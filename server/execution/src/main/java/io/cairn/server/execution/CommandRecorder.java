@@ -71,7 +71,7 @@ final class CommandRecorder {
     /** Subcommands, such as MEMORY USAGE, and clients with NO-TOUCH inspect keys that need not be hot. */
     private void sample(Session session, CommandTable.Entry entry, byte[][] args, Reply reply) {
         String name = entry.command().name();
-        boolean readsKeys = entry.is(Flag.READONLY) && entry.isPlain() && !entry.is(Flag.RUNS_SCRIPT);
+        boolean readsKeys = entry.is(Flag.READONLY) && entry.usesOnlyDeclaredKeys() && !entry.is(Flag.RUNS_SCRIPT);
         if (readsKeys && name.indexOf('|') < 0 && !session.noTouch() && !(reply instanceof Reply.Error)) {
             counters.readSampler.add(session.db(), name, args);
         }

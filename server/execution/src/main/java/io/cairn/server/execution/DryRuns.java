@@ -83,7 +83,7 @@ final class DryRuns {
     }
 
     static boolean accessesOnlyKeys(CommandTable.Entry entry) {
-        return (entry.isPlain() || (entry.is(Flag.BLOCKING) && entry.onlyKey() != 0))
+        return (entry.usesOnlyDeclaredKeys() || (entry.is(Flag.BLOCKING) && entry.onlyKey() != 0))
                 && !entry.is(Flag.REMOTE)
                 && !entry.is(Flag.RUNS_SCRIPT);
     }

@@ -538,7 +538,7 @@ final class ClientRun {
                         }));
     }
 
-    /** Marks the request for the worker pool, together with the plain commands pipelined after it. */
+    /** Marks the request for the worker pool, with the commands pipelined after it that use only declared keys. */
     private void offload(Need missing, Request request) {
         reservation.request(missing);
         state = State.SUBMITTING;
@@ -546,7 +546,7 @@ final class ClientRun {
         offloaded.add(request);
         offloadedBefore = requestQueue.returned();
         loop.offload(this);
-        if (request.entry().isPlain()) {
+        if (request.entry().usesOnlyDeclaredKeys()) {
             follow();
         }
     }
@@ -567,7 +567,7 @@ final class ClientRun {
             CommandTable.Entry entry = next.entry();
             byte[][] args = next.args();
             if (entry == null
-                    || !entry.isPlain()
+                    || !entry.usesOnlyDeclaredKeys()
                     || loop.services().pause().hold(worker.batch(), session, entry, args) != null
                     || session.denies(entry, args) != null // it is rejected and counted later, in order
                     || loop.services().admission().answer(worker.batch(), session, entry, args) != null) {

@@ -216,7 +216,9 @@ public final class DeleteCommand implements Callable<Integer> {
                 left = count(primaries, selection);
                 isComplete = left.keys() == 0 && left.isExact();
             }
-            if (isComplete || passes == MAX_PASSES || (pass.keys() == 0 && pass.isExact() && left.isUndisturbed())) {
+            boolean isStuck =
+                    pass.keys() == 0 && pass.isExact() && left.isUndisturbed(); // another pass would delete nothing
+            if (isComplete || isStuck || passes == MAX_PASSES) {
                 console.line("deleted %s", keys(deleted));
                 return isComplete ? ExitStatus.SUCCESS : reportRest(left);
             }

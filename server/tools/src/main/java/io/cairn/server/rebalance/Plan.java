@@ -38,7 +38,7 @@ final class Plan {
     private final boolean isEmpty;
     private final double emptyWeight;
     private final double share;
-    private final double differs; // The allowed deviation of a node's load.
+    private final double tolerance; // The allowed deviation of a node's load.
 
     private Plan(List<Node> nodes, long[] slotLoads, double threshold) {
         this.nodes = nodes;
@@ -52,7 +52,7 @@ final class Plan {
                 .toArray();
         planned = nodes.stream().map(node -> (BitSet) node.slots().clone()).toArray(BitSet[]::new);
         share = Arrays.stream(loads).sum() / used().count();
-        differs = share * threshold;
+        tolerance = share * threshold;
     }
 
     /**
@@ -65,7 +65,7 @@ final class Plan {
     static List<Move> of(List<Node> nodes, long[] slotLoads, double threshold) {
         Plan plan = new Plan(nodes, slotLoads, threshold);
         plan.drain();
-        if (plan.used().anyMatch(node -> Math.abs(plan.loads[node] - plan.share) > plan.differs)) {
+        if (plan.used().anyMatch(node -> Math.abs(plan.loads[node] - plan.share) > plan.tolerance)) {
             plan.even();
         }
         return plan.moves();
@@ -112,7 +112,7 @@ final class Plan {
         BitSet fitting = new BitSet();
         int max = planned[from].cardinality() - 1;
         for (int slot = planned[from].length() - 1;
-                slot >= 0 && amount > differs * EXACTNESS && fitting.cardinality() < max;
+                slot >= 0 && amount > tolerance * EXACTNESS && fitting.cardinality() < max;
                 slot = planned[from].previousSetBit(slot - 1)) {
             if (weights[slot] <= amount) {
                 amount -= weights[slot];

@@ -151,7 +151,10 @@ final class ImportedWrites {
     }
 
     private static boolean isWrite(CommandTable.Entry entry) {
-        return entry.isPlain() && entry.is(Flag.WRITE) && !entry.is(Flag.REMOTE) && !entry.is(Flag.RUNS_SCRIPT);
+        return entry.usesOnlyDeclaredKeys()
+                && entry.is(Flag.WRITE)
+                && !entry.is(Flag.REMOTE)
+                && !entry.is(Flag.RUNS_SCRIPT);
     }
 
     private static String name(byte[][] args) {
