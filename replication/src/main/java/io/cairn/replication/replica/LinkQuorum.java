@@ -19,28 +19,59 @@ import org.jspecify.annotations.Nullable;
  * The failover protocol on a replica's link. It asks the {@link Voter} whether to follow the other node, adopts that
  * node's announcements, confirms bytes as soon as they are logged, and echoes probes.
  *
+ * <p>Each handshake yields a {@link Meeting} and moves the {@link Standing}. The {@link Phase} belongs to one connection:
+ *
+ * <pre>
+ *   any                       -- online, with a primary that has the protocol -->  Listening
+ *   Listening, Acknowledging  -- an announcement that the voter adopts        -->  Acknowledging
+ *   Listening, Acknowledging  -- any other announcement                       -->  Listening
+ *   any                       -- disconnected                                 -->  Offline
+ * </pre>
+ *
  * <p><i>Confined to the link thread</i>, except for {@link #source}, {@link #isSuccessor}, {@link #refusal}, {@link #isRemoved},
  * {@link #isDirect}, {@link #isExpectedToCount} and {@link #counts}.
  */
 final class LinkQuorum {
+    /** What the address of the link is to this node. */
+    private enum Standing {
+        /** It was given the address, and has not followed a node there. */
+        NEW,
+        /** It is the address of this node's primary. */
+        HOME,
+        /** It was, but the primary of another group has answered there. */
+        DISPLACED
+    }
+
+    /** The outcome of a handshake, in which the other node had the given role. */
+    private record Meeting(
+            QuorumHello.@Nullable Role role,
+            @Nullable Report source,
+            boolean isSuccessor,
+            @Nullable String refusal) {}
+
+    private sealed interface Phase {}
+
+    private record Offline() implements Phase {}
+
+    private sealed interface Online extends Phase {
+        PeerChannel channel();
+    }
+
+    private record Listening(PeerChannel channel) implements Online {}
+
+    private record Acknowledging(PeerChannel channel, Epoch epoch, Subscription syncs) implements Online {}
+
     private final Engine engine;
     private final Voter voter;
     private final String address;
     private @Nullable Report donor; // set before the link starts
-    private volatile @Nullable Report source;
-    private volatile @Nullable String refusal;
+    private Standing standing = Standing.NEW;
+    private volatile Meeting meeting = new Meeting(null, null, false, null);
+    private volatile Phase phase = new Offline();
     private volatile boolean isRemoved;
-    private volatile QuorumHello.@Nullable Role role; // that the other node had in the last handshake
-    private volatile @Nullable Epoch epoch; // adopted on this connection
 
-    private @Nullable PeerChannel channel; // while the stream of a node that supports the protocol is received
-    private @Nullable Subscription syncs;
     private @Nullable Report reported;
-    private boolean
-            isHome; // whether the address is that of this node's primary, as opposed to one that it was just given
-    private boolean isDisplaced; // whether the primary of another group answered there
     private long confirmed;
-    private volatile boolean isSuccessor;
     private long probe; // received on this connection and not yet echoed, or 0
 
     LinkQuorum(Engine engine, Voter voter, String host, int port) {
@@ -62,12 +93,12 @@ final class LinkQuorum {
     /** The report of the node that the last handshake decided to follow, or null if it sent none. */
     @Nullable
     Report source() {
-        return source;
+        return meeting.source();
     }
 
     /** Whether the failover protocol shows that the node which this link follows has all committed writes of this one. */
     boolean isSuccessor() {
-        return isSuccessor;
+        return meeting.isSuccessor();
     }
 
     /** Whether this node is in a group whose writes wait for replicas. */
@@ -78,7 +109,7 @@ final class LinkQuorum {
     /** Why the last handshake ended in a refusal, or null if it did not. */
     @Nullable
     String refusal() {
-        return refusal;
+        return meeting.refusal();
     }
 
     /** Whether the other node has refused this one as a former member of its group, and has not served it since. */
@@ -93,12 +124,12 @@ final class LinkQuorum {
 
     /** Whether the other node was a Cairn primary in the last handshake. */
     boolean isDirect() {
-        return role == QuorumHello.Role.PRIMARY;
+        return meeting.role() == QuorumHello.Role.PRIMARY;
     }
 
     /** Whether the other node is a primary whose writes wait for replicas, or is about to bootstrap a group. */
     boolean isExpectedToCount(int acks) {
-        QuorumHello.Role other = role;
+        QuorumHello.Role other = meeting.role();
         return voter.report().isSynchronous()
                 ? other == QuorumHello.Role.PRIMARY || other == QuorumHello.Role.CANDIDATE
                 : other == QuorumHello.Role.CANDIDATE && voter.mayLackCommittedWrites(acks, true);
@@ -106,12 +137,11 @@ final class LinkQuorum {
 
     /** Whether this node has caught up on this connection, and acknowledges as a member of every quorum. */
     boolean counts() {
-        Epoch adopted = epoch;
         Report own = voter.report();
         Membership membership = own.membership();
-        return adopted != null
+        return phase instanceof Acknowledging current
                 && membership != null
-                && voter.acknowledgeable(adopted) >= 0
+                && voter.acknowledgeable(current.epoch()) >= 0
                 && membership.quorums().stream()
                         .allMatch(quorum -> quorum.members().contains(own.node()));
     }
@@ -125,10 +155,10 @@ final class LinkQuorum {
         if (donor != null) {
             hello = voter.hello(QuorumHello.Role.FETCHING);
         } else {
-            hello = isDisplaced ? voter.hello(QuorumHello.Role.RETURNING) : voter.hello(address);
+            hello = standing == Standing.DISPLACED ? voter.hello(QuorumHello.Role.RETURNING) : voter.hello(address);
         }
         reported = hello.report();
-        source = null;
+        meeting = new Meeting(meeting.role(), null, meeting.isSuccessor(), meeting.refusal());
         return hello;
     }
 
@@ -143,31 +173,38 @@ final class LinkQuorum {
             boolean hasTail = other != null && Objects.equals(other.group(), donor.group()) && !donor.isAheadOf(other);
             decision = hasTail ? Voter.Decision.FOLLOW : Voter.Decision.WAIT;
         }
-        role = reply == null ? null : reply.role();
-        source = decision == Voter.Decision.FOLLOW ? other : null;
-        isSuccessor = decision == Voter.Decision.FOLLOW
+        boolean follows = decision == Voter.Decision.FOLLOW;
+        boolean refuses = decision == Voter.Decision.REFUSE;
+        boolean isSuccessor = follows
                 && own.isSynchronous()
                 && other != null
                 && Objects.equals(other.group(), own.group())
                 && Voter.continues(other, own, relation);
-        refusal = decision == Voter.Decision.REFUSE ? refusal(reply) : null;
-        boolean wasDisplaced = isDisplaced;
-        isHome |= decision == Voter.Decision.FOLLOW;
-        isDisplaced = isHome
-                && decision == Voter.Decision.REFUSE
+        meeting = new Meeting(
+                reply == null ? null : reply.role(),
+                follows ? other : null,
+                isSuccessor,
+                refuses ? refusal(reply) : null);
+
+        boolean isForeign = refuses
                 && other != null
                 && other.isSynchronous()
                 && !Objects.equals(other.group(), voter.state().group());
-        return isDisplaced && !wasDisplaced ? Voter.Decision.REPORT : decision;
+        Standing before = standing;
+        standing = switch (before) {
+            case NEW -> follows ? Standing.HOME : Standing.NEW;
+            case HOME, DISPLACED -> isForeign ? Standing.DISPLACED : Standing.HOME;
+        };
+        return before == Standing.HOME && isForeign ? Voter.Decision.REPORT : decision;
     }
 
     /** Declares that this node replicated from the same address before it restarted. */
     void resume() {
-        isHome = true;
+        standing = standing == Standing.NEW ? Standing.HOME : standing;
     }
 
     boolean isHome() {
-        return isHome;
+        return standing != Standing.NEW;
     }
 
     private String refusal(@Nullable QuorumHello reply) {
@@ -196,24 +233,27 @@ final class LinkQuorum {
 
     /** Called when the stream begins. Returns whether it may contain announcements and probes. */
     boolean online(@Nullable PeerChannel opened) {
-        channel = source == null || donor != null ? null : opened;
-        return channel != null;
+        enter(opened == null || source() == null || isFetching() ? new Offline() : new Listening(opened));
+        return phase instanceof Online;
     }
 
     void disconnected() {
-        channel = null;
-        epoch = null;
+        enter(new Offline());
         probe = 0;
-        if (syncs != null) {
-            syncs.close();
-            syncs = null;
-        }
     }
 
-    private void requireChannel() {
-        if (channel == null) {
-            throw new ProtocolException("unexpected message from the primary");
+    private void enter(Phase next) {
+        if (phase instanceof Acknowledging ended) {
+            ended.syncs().close();
         }
+        phase = next;
+    }
+
+    private PeerChannel requireChannel() {
+        if (phase instanceof Online online) {
+            return online.channel();
+        }
+        throw new ProtocolException("unexpected message from the primary");
     }
 
     /** Handles a probe. Everything before it in the stream must be in the WAL. */
@@ -228,55 +268,55 @@ final class LinkQuorum {
 
     /** Handles an announcement, likewise. */
     void announced(String text) {
-        requireChannel();
+        PeerChannel channel = requireChannel();
         Report primary;
         try {
             primary = Report.parse(text);
         } catch (IllegalArgumentException e) {
             throw new ProtocolException("invalid announcement: " + e.getMessage());
         }
-        epoch = voter.adopt(primary) ? primary.adopted() : null;
+        enter(
+                voter.adopt(primary)
+                        ? new Acknowledging(channel, primary.adopted(), confirmSyncs(channel))
+                        : new Listening(channel));
         confirmed = -1;
-        PeerChannel open = channel;
-        CommitLog wal = engine.wal();
-        if (syncs == null && epoch != null && open != null) {
-            syncs = wal.onDurable(position -> {
-                if (wal.policy() == SyncPolicy.ALWAYS) {
-                    open.execute(this::confirm);
-                }
-            });
-        }
         tick();
+    }
+
+    private Subscription confirmSyncs(PeerChannel channel) {
+        CommitLog wal = engine.wal();
+        return wal.onDurable(position -> {
+            if (wal.policy() == SyncPolicy.ALWAYS) {
+                channel.execute(this::confirm);
+            }
+        });
     }
 
     /** Sends a report if anything but the offset has changed, and confirms what has been logged. */
     void tick() {
-        PeerChannel open = channel;
-        if (open == null) {
+        if (!(phase instanceof Online online)) {
             return;
         }
         Report now = voter.report();
         if (reported == null || !now.hasSameStateAs(reported)) {
             reported = now;
-            open.send(Handshake.command("REPLCONF", "REPORT", now.encode()));
+            online.channel().send(Handshake.command("REPLCONF", "REPORT", now.encode()));
         }
         confirm();
     }
 
     /** Confirms the bytes that were logged since the last call, and echoes the last probe. */
     void confirm() {
-        PeerChannel open = channel;
-        Epoch adopted = epoch;
-        if (adopted == null || open == null) {
+        if (!(phase instanceof Acknowledging current)) {
             return;
         }
-        long offset = voter.acknowledgeable(adopted);
+        long offset = voter.acknowledgeable(current.epoch());
         if (offset > confirmed) {
             confirmed = offset;
-            open.send(Handshake.command("REPLCONF", "LOGGED", Long.toString(offset)));
+            current.channel().send(Handshake.command("REPLCONF", "LOGGED", Long.toString(offset)));
         }
         if (probe > 0 && offset >= 0) {
-            open.send(Handshake.command("REPLCONF", "PROBED", Long.toString(probe)));
+            current.channel().send(Handshake.command("REPLCONF", "PROBED", Long.toString(probe)));
             probe = 0;
         }
     }
