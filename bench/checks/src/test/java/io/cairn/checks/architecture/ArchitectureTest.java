@@ -774,7 +774,7 @@ class ArchitectureTest {
                         Module.BENCH.packages(), "io.cairn.platform.files", "io.cairn.engine.directory")
                 .and()
                 .haveNameNotMatching(
-                        ".*\\.(KeyFilterFile|ClassArchive|Archiver|DirectoryStorage|JavaCommand|ExportCommand|RdbFile)\\b.*")
+                        ".*\\.(KeyFilterFile|ClassArchive|PartBuilder|DirectoryStorage|JavaCommand|ExportCommand|RdbFile)\\b.*")
                 .should()
                 .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
                 .because("StateFile syncs and renames in the order that survives a power failure")

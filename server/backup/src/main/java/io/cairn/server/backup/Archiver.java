@@ -7,8 +7,6 @@ import io.cairn.engine.keyspace.state.AppliedState;
 import io.cairn.engine.keyspace.state.DialectHistory;
 import io.cairn.engine.keyspace.state.DialectUsage;
 import io.cairn.engine.keyspace.state.Keyspace;
-import io.cairn.platform.files.FsDirectory;
-import io.cairn.platform.files.LocalFiles;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.platform.time.Clock;
 import io.cairn.server.backup.archive.Archive;
@@ -17,18 +15,14 @@ import io.cairn.server.backup.archive.CorruptBackupException;
 import io.cairn.server.backup.archive.LogPart;
 import io.cairn.server.backup.archive.Manifest;
 import io.cairn.server.backup.archive.Moments;
-import io.cairn.server.backup.storage.ArchiveFile;
 import io.cairn.server.backup.storage.Cancellation;
 import io.cairn.server.backup.storage.IoErrors;
 import io.cairn.wal.CorruptWalException;
 import io.cairn.wal.Pin;
-import io.cairn.wal.RecordClock;
 import io.cairn.wal.Wal;
 import io.cairn.wal.WalTruncatedException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -39,18 +33,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the WAL to an archive, part by part, on the thread {@code archiver}.
+ * Sends the WAL to an archive, part by part, on the thread {@code archiver}. The {@link PartBuilder} builds the parts.
  *
  * <pre>
  *   archive/progress     the {@link Progress}
  *   archive/owner        the tokens of its {@link Ownership}
  *   archive/running      the {@link RunMark}
  *   archive/heartbeat    the heartbeat that is being sent
- *   archive/part         the part that is being sent; {@code part.new} while it is written
  *   archive/encrypted/   the encrypted copies of the files that are being sent
  *   archive/settings     the sequence of the {@link SettingsArchiver}
- *   archive/rest/        hard links to the unarchived rest of a WAL that a full resync has replaced
- *   archive/rest.dialects  the {@link DialectHistory} of that WAL, unless it is empty
  * </pre>
  *
  * <p>Invariants:
@@ -90,7 +81,8 @@ final class Archiver {
     private final Supplier<Wal> currentWal;
     private final Clock clock;
     private final Destination destination;
-    private final Path workDir;
+    private final Path progressFile;
+    private final PartBuilder parts;
     private final SettingsArchiver sharedSettings;
     private final NodeState node;
     private final HeartbeatSender heartbeats;
@@ -140,7 +132,8 @@ final class Archiver {
         this.clock = engine.clock();
         this.sentNanos = clock.monotonicNanos();
         this.destination = destination;
-        this.workDir = workDir;
+        this.progressFile = workDir.resolve("progress");
+        this.parts = new PartBuilder(engine.options(), node, workDir);
         this.settings = settings;
         this.node = node;
         this.heartbeats = new HeartbeatSender(destination, workDir.resolve("heartbeat"), clock);
@@ -156,7 +149,7 @@ final class Archiver {
     void start() throws IOException {
         Progress known = null;
         try {
-            known = Progress.read(progressFile());
+            known = Progress.read(progressFile);
         } catch (CorruptBackupException e) {
             LOG.warn("the archiver's progress file is corrupt; starting a new archive history", e);
         }
@@ -182,22 +175,6 @@ final class Archiver {
         if (known != null && known.continuesIn(wal)) {
             isPinned(wal, known.position());
         }
-    }
-
-    private Path progressFile() {
-        return workDir.resolve("progress");
-    }
-
-    private Path staged() {
-        return workDir.resolve("part");
-    }
-
-    private Path rest() {
-        return workDir.resolve("rest");
-    }
-
-    private Path restDialects() {
-        return workDir.resolve("rest.dialects");
     }
 
     // ---- called by other threads
@@ -375,7 +352,7 @@ final class Archiver {
         if (isAbandoned) {
             throw new InterruptedIOException("the server has shut down");
         }
-        next.write(progressFile());
+        next.write(progressFile);
         progress = next;
     }
 
@@ -417,19 +394,11 @@ final class Archiver {
     void replaced(Wal wal, DialectHistory dialects) {
         node.coverage().restart();
         Progress known = progress;
-        if (known == null || !known.continuesIn(wal) || Files.exists(rest())) {
+        if (known == null || !known.continuesIn(wal) || parts.hasRest()) {
             return;
         }
         try {
-            Path making = workDir.resolve("rest.new");
-            LocalFiles.deleteRecursively(making);
-            wal.copyTo(FsDirectory.open(making), wal.end(), wal.streamDbAt(wal.end()), wal.identity());
-            Files.deleteIfExists(restDialects());
-            if (!dialects.isEmpty()) {
-                LocalFiles.write(restDialects(), dialects.toString().getBytes(StandardCharsets.US_ASCII));
-                LocalFiles.sync(workDir);
-            }
-            Files.move(making, rest());
+            parts.keepRest(wal, dialects);
         } catch (IOException | RuntimeException e) {
             LOG.error("could not preserve the unarchived part of the replaced WAL end={}", wal.end(), e);
         }
@@ -515,7 +484,7 @@ final class Archiver {
         }
         useKey(keyId);
         resend();
-        if (Files.exists(rest())) {
+        if (parts.hasRest()) {
             sendRest();
         }
         if (!hasData) {
@@ -582,7 +551,7 @@ final class Archiver {
 
     /** The name in the archive of the staged part, or an empty string if there is none. */
     private String stagedName() throws IOException {
-        LogPart part = Files.exists(staged()) ? intact(staged()) : null;
+        LogPart part = parts.staged();
         return part == null ? "" : Archive.partName(part);
     }
 
@@ -591,8 +560,8 @@ final class Archiver {
         isOwner = false; // if the claim fails, it is unknown whether it has taken effect
         destination.claim(() -> closed);
         runMark.create();
-        Files.deleteIfExists(staged());
-        LocalFiles.deleteRecursively(rest());
+        parts.deleteStaged();
+        parts.deleteRest();
         begin(wal, null);
         isOwner = true;
         LOG.warn("claimed the archive; starting a new history with a new base backup");
@@ -612,7 +581,7 @@ final class Archiver {
         long end = wal.durable();
         long segmentBytes = engine.options().wal().segmentBytes();
         while (!closed && end - known.position() >= segmentBytes) {
-            known = send(wal, dialects.history(), known, partEnd(wal, known.position(), segmentBytes));
+            known = send(wal, dialects.history(), known, parts.fullPartEnd(wal, known.position()));
         }
         if (isTime && !closed && end > known.position()) {
             known = send(wal, dialects.history(), known, end);
@@ -622,64 +591,28 @@ final class Archiver {
 
     /** Sends the part whose transfer failed or was interrupted. */
     private void resend() throws IOException {
-        Path left = staged();
         Progress known = progress;
-        if (Files.exists(left) && known != null && !isReleased) {
-            LogPart part = intact(left);
-            if (part != null
-                    && part.history().equals(known.history())
-                    && part.start().equals(known.end())) {
-                put(part, known);
-                return;
-            }
-        }
-        Files.deleteIfExists(left);
-    }
-
-    private static @Nullable LogPart intact(Path left) throws IOException {
-        try {
-            return LogPart.readStaged(ArchiveFile.local(left));
-        } catch (CorruptBackupException e) {
-            LOG.warn("a WAL file that was staged for archiving is corrupt and will be written again", e);
-            return null;
-        }
-    }
-
-    /** The end of a part of about the given size, at a record boundary. */
-    private static long partEnd(Wal wal, long from, long bytes) throws IOException {
-        long end = wal.boundaryBefore(from + bytes);
-        if (end > from) {
-            return end;
-        }
-        try (RecordClock times = wal.clock()) { // a single record is larger than that size
-            times.millisAt(from + 1);
-            return times.recordEnd();
+        LogPart part = known == null || isReleased ? null : parts.staged();
+        if (known != null
+                && part != null
+                && part.history().equals(known.history())
+                && part.start().equals(known.end())) {
+            put(part, known);
+        } else {
+            parts.deleteStaged();
         }
     }
 
     private Progress send(Wal wal, DialectHistory dialects, Progress known, long to) throws IOException {
-        Path written = workDir.resolve("part.new");
-        LogPart part = LogPart.write(
-                written,
-                wal,
-                known.history(),
-                known.end(),
-                to,
-                dialects,
-                node.origin(wal),
-                node.coverage().outages(),
-                !known.keyId().isEmpty());
-        Files.move(written, staged());
-        LocalFiles.sync(workDir); // a different part for the same offset after a power loss would fork the history
-        return put(part.at(ArchiveFile.local(staged()), part.checksum()), known);
+        return put(parts.stage(wal, dialects, known, to), known);
     }
 
     /** Sends the staged part. */
     private Progress put(LogPart part, Progress known) throws IOException {
-        destination.put(staged(), Archive.partName(part), () -> closed || isReleased);
+        destination.put(parts.stagedFile(), Archive.partName(part), () -> closed || isReleased);
         busySinceNanos = clock.monotonicNanos();
         Progress next = advance(known, part);
-        Files.delete(staged());
+        parts.deleteStaged();
         Pin held = pin;
         if (held != null) {
             held.advance(part.to());
@@ -701,25 +634,19 @@ final class Archiver {
     private void sendRest() throws IOException {
         Progress known = progress;
         if (known != null && !isReleased) {
-            EngineOptions options = engine.options();
-            DialectHistory dialects = DialectHistory.parse(
-                    Files.exists(restDialects()) ? Files.readString(restDialects(), StandardCharsets.US_ASCII) : "");
-            try (Wal rest = Wal.open(
-                    FsDirectory.open(rest()),
-                    options.wal(),
-                    options.clock()::wallMillis,
-                    known.position(),
-                    options.newId())) {
+            DialectHistory dialects = parts.restDialects();
+            try (Wal rest = parts.openRest(known.position())) {
                 while (known.continuesIn(rest) && known.position() < rest.end()) {
-                    long bytes = options.wal().segmentBytes();
-                    boolean isLast = rest.end() - known.position() <= bytes;
-                    known = send(rest, dialects, known, isLast ? rest.end() : partEnd(rest, known.position(), bytes));
+                    boolean isLast = rest.end() - known.position()
+                            <= engine.options().wal().segmentBytes();
+                    known = send(
+                            rest, dialects, known, isLast ? rest.end() : parts.fullPartEnd(rest, known.position()));
                 }
             } catch (CorruptWalException e) {
                 LOG.error("the unarchived part of the replaced WAL is corrupt and is discarded", e);
             }
         }
-        LocalFiles.deleteRecursively(rest());
+        parts.deleteRest();
     }
 
     private synchronized void unpin() {
