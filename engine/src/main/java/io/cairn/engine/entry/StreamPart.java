@@ -134,20 +134,27 @@ public sealed interface StreamPart {
     record Nacked(StreamId id) implements StreamPart {}
 
     /**
+     * The parts that describe idempotent producers, which not every server has.
+     *
+     * <p><i>Immutable.</i>
+     */
+    sealed interface Idempotence extends StreamPart {}
+
+    /**
      * The settings of idempotent producers, whose message IDs are tracked so that a retry is not added twice.
      *
      * @param durationSeconds how long a message ID is tracked
      * @param max the maximum number of IDs tracked per producer
      * @param count the number of producers
      */
-    record Producers(long durationSeconds, long max, long count) implements StreamPart {}
+    record Producers(long durationSeconds, long max, long count) implements Idempotence {}
 
     /** A producer and the number of its tracked messages. */
-    record Producer(byte[] name, long messages) implements StreamPart {}
+    record Producer(byte[] name, long messages) implements Idempotence {}
 
     /** A tracked message of the producer and the ID of its entry. Messages are sent oldest first. */
-    record Message(byte[] name, StreamId id) implements StreamPart {}
+    record Message(byte[] name, StreamId id) implements Idempotence {}
 
     /** The total number of idempotent messages that were added, and of those rejected as duplicates. */
-    record Sent(long added, long duplicates) implements StreamPart {}
+    record Sent(long added, long duplicates) implements Idempotence {}
 }

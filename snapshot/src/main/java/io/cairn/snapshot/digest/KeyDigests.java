@@ -156,12 +156,10 @@ public abstract class KeyDigests implements EntrySink {
     private void addFields(ModuleValue value) throws IOException {
         keyHash.add(value.version());
         for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
-            if (field instanceof ModuleValue.Int integer) {
-                keyHash.add(integer.value());
-            } else if (field instanceof ModuleValue.Real real) {
-                keyHash.add(Double.doubleToLongBits(real.value()));
-            } else if (field instanceof ModuleValue.Text text) {
-                consumed(addParts(text.length(), text.bytes()));
+            switch (field) {
+                case ModuleValue.Int integer -> keyHash.add(integer.value());
+                case ModuleValue.Real real -> keyHash.add(Double.doubleToLongBits(real.value()));
+                case ModuleValue.Text text -> consumed(addParts(text.length(), text.bytes()));
             }
         }
     }
@@ -211,54 +209,59 @@ public abstract class KeyDigests implements EntrySink {
 
     @Override
     public final void part(StreamPart part) throws IOException {
-        if (part instanceof StreamPart.Entry entry) {
-            add(entry.id());
-            long bytes = 0;
-            for (byte[] word : entry.words()) {
-                keyHash.add(word);
-                bytes += word.length;
+        switch (part) {
+            case StreamPart.Entry entry -> {
+                add(entry.id());
+                long bytes = 0;
+                for (byte[] word : entry.words()) {
+                    keyHash.add(word);
+                    bytes += word.length;
+                }
+                counted(bytes);
+                return;
             }
-            counted(bytes);
-            return;
-        }
-        if (part instanceof StreamPart.State state) {
-            add(state.lastId());
-            add(state.firstId());
-            add(state.maxDeletedId());
-            keyHash.add(state.entriesAdded()).add(state.groups());
-        } else if (part instanceof StreamPart.Group group) {
-            keyHash.add(group.name());
-            add(group.lastId());
-            keyHash.add(group.entriesRead()).add(group.pending());
-        } else if (part instanceof StreamPart.Pending pending) {
-            add(pending.id());
-            keyHash.add(pending.deliveredMillis()).add(pending.deliveries());
-        } else if (part instanceof StreamPart.Consumer consumer) {
-            keyHash.add(consumer.name()).add(consumer.pending());
-        } else if (part instanceof StreamPart.Claimed claimed) {
-            add(claimed.id());
-        } else if (part instanceof StreamPart.Nacked nacked) {
-            add(nacked.id());
-        } else {
-            producerPart(part);
+            case StreamPart.State state -> {
+                add(state.lastId());
+                add(state.firstId());
+                add(state.maxDeletedId());
+                keyHash.add(state.entriesAdded()).add(state.groups());
+            }
+            case StreamPart.Group group -> {
+                keyHash.add(group.name());
+                add(group.lastId());
+                keyHash.add(group.entriesRead()).add(group.pending());
+            }
+            case StreamPart.Pending pending -> {
+                add(pending.id());
+                keyHash.add(pending.deliveredMillis()).add(pending.deliveries());
+            }
+            case StreamPart.Consumer consumer -> keyHash.add(consumer.name()).add(consumer.pending());
+            case StreamPart.Claimed claimed -> add(claimed.id());
+            case StreamPart.Nacked nacked -> add(nacked.id());
+            case StreamPart.Idempotence ofProducers -> producerPart(ofProducers);
+            case StreamPart.Head _, StreamPart.Consumers _ -> {}
         }
         consumed(2L * Long.BYTES);
     }
 
-    private void producerPart(StreamPart part) {
-        if (part instanceof StreamPart.Producers settings) {
-            messagesExpiredMillis = nowMillis - 1000 * settings.durationSeconds();
-            if (settings.durationSeconds() != DEFAULT_PRODUCER_SETTING || settings.max() != DEFAULT_PRODUCER_SETTING) {
-                keyHash.add(settings.durationSeconds()).add(settings.max());
+    private void producerPart(StreamPart.Idempotence part) {
+        switch (part) {
+            case StreamPart.Producers settings -> {
+                messagesExpiredMillis = nowMillis - 1000 * settings.durationSeconds();
+                if (settings.durationSeconds() != DEFAULT_PRODUCER_SETTING
+                        || settings.max() != DEFAULT_PRODUCER_SETTING) {
+                    keyHash.add(settings.durationSeconds()).add(settings.max());
+                }
             }
-        } else if (part instanceof StreamPart.Producer next) {
-            producer = next.name();
-        } else if (part instanceof StreamPart.Message message) {
-            StreamId id = message.id();
-            if (messagesExpiredMillis < 0 || Long.compareUnsigned(id.millis(), messagesExpiredMillis) > 0) {
-                elementHash.reset(0).add(producer).add(message.name());
-                sum(elementHash.add(id.millis()).add(id.sequence()));
+            case StreamPart.Producer next -> producer = next.name();
+            case StreamPart.Message message -> {
+                StreamId id = message.id();
+                if (messagesExpiredMillis < 0 || Long.compareUnsigned(id.millis(), messagesExpiredMillis) > 0) {
+                    elementHash.reset(0).add(producer).add(message.name());
+                    sum(elementHash.add(id.millis()).add(id.sequence()));
+                }
             }
+            case StreamPart.Sent _ -> {}
         }
     }
 

@@ -255,19 +255,23 @@ public final class RdbWriter implements EntrySink {
 
     private void fields(ModuleValue value) throws IOException {
         for (ModuleValue.Field field = value.next(); field != null; field = value.next()) {
-            if (field instanceof ModuleValue.Int integer) {
-                length(RdbCodes.MODULE_UINT);
-                number(integer.value());
-            } else if (field instanceof ModuleValue.Real real) {
-                length(RdbCodes.MODULE_DOUBLE);
-                longLittleEndian(Double.doubleToRawLongBits(real.value()));
-            } else if (field instanceof ModuleValue.Text text) {
-                length(RdbCodes.MODULE_STRING);
-                if (text.length() > LONG_STRING_BYTES) {
-                    plainText(text.length(), text.bytes());
-                } else {
-                    LargeRows.reading((int) text.length());
-                    text(text.bytes().readNBytes((int) text.length()));
+            switch (field) {
+                case ModuleValue.Int integer -> {
+                    length(RdbCodes.MODULE_UINT);
+                    number(integer.value());
+                }
+                case ModuleValue.Real real -> {
+                    length(RdbCodes.MODULE_DOUBLE);
+                    longLittleEndian(Double.doubleToRawLongBits(real.value()));
+                }
+                case ModuleValue.Text text -> {
+                    length(RdbCodes.MODULE_STRING);
+                    if (text.length() > LONG_STRING_BYTES) {
+                        plainText(text.length(), text.bytes());
+                    } else {
+                        LargeRows.reading((int) text.length());
+                        text(text.bytes().readNBytes((int) text.length()));
+                    }
                 }
             }
         }

@@ -111,52 +111,63 @@ final class StreamWriter {
     }
 
     void part(StreamPart part) throws IOException {
-        if (part instanceof StreamPart.Head head) {
-            head(head);
-        } else if (part instanceof StreamPart.Entry entry) {
-            expect(nodeEntries > 0 && entries-- > 0, part);
-            node.add(entry);
-            if (node.size() == nodeEntries || entries == 0) {
-                writeNode();
+        switch (part) {
+            case StreamPart.Head head -> head(head);
+            case StreamPart.Entry entry -> {
+                expect(nodeEntries > 0 && entries-- > 0, part);
+                node.add(entry);
+                if (node.size() == nodeEntries || entries == 0) {
+                    writeNode();
+                }
             }
-        } else if (part instanceof StreamPart.State state) {
-            expect(nodeEntries > 0 && !stateWritten && entries == 0, part);
-            state(state);
-        } else if (part instanceof StreamPart.Group group) {
-            expect(stateWritten && groups-- > 0 && isBetween(), part);
-            group(group);
-        } else if (part instanceof StreamPart.Pending one) {
-            expect(pending-- > 0, part);
-            out.id(one.id());
-            out.longLittleEndian(one.deliveredMillis());
-            out.number(one.deliveries());
-        } else if (part instanceof StreamPart.Consumers all) {
-            expect(consumers == -1 && pending == 0, part);
-            consumers = all.count();
-            out.number(consumers + (needsStandIn ? 1 : 0));
-        } else if (part instanceof StreamPart.Consumer consumer) {
-            expect(consumers-- > 0 && claims == 0, part);
-            out.text(consumer.name());
-            out.longLittleEndian(consumer.seenMillis());
-            if (withProducers) {
-                out.longLittleEndian(consumer.activeMillis());
+            case StreamPart.State state -> {
+                expect(nodeEntries > 0 && !stateWritten && entries == 0, part);
+                state(state);
             }
-            claims = consumer.pending();
-            unclaimed -= claims;
-            out.number(claims);
-            if (Arrays.equals(
-                    consumer.name(), standIn)) { // consumers are sorted, so no earlier one has the longer name
-                standIn = Arrays.copyOf(standIn, standIn.length + 1);
-                standIn[standIn.length - 1] = '-';
+            case StreamPart.Group group -> {
+                expect(stateWritten && groups-- > 0 && isBetween(), part);
+                group(group);
             }
-        } else if (part instanceof StreamPart.Claimed claimed) {
-            expect(claims-- > 0, part);
-            out.id(claimed.id());
-        } else if (part instanceof StreamPart.Nacked nacked) {
-            expect(isBetween() && unclaimed-- > 0, part);
-            nacked(nacked.id());
-        } else if (withProducers) {
-            producerPart(part);
+            case StreamPart.Pending one -> {
+                expect(pending-- > 0, part);
+                out.id(one.id());
+                out.longLittleEndian(one.deliveredMillis());
+                out.number(one.deliveries());
+            }
+            case StreamPart.Consumers all -> {
+                expect(consumers == -1 && pending == 0, part);
+                consumers = all.count();
+                out.number(consumers + (needsStandIn ? 1 : 0));
+            }
+            case StreamPart.Consumer consumer -> {
+                expect(consumers-- > 0 && claims == 0, part);
+                out.text(consumer.name());
+                out.longLittleEndian(consumer.seenMillis());
+                if (withProducers) {
+                    out.longLittleEndian(consumer.activeMillis());
+                }
+                claims = consumer.pending();
+                unclaimed -= claims;
+                out.number(claims);
+                if (Arrays.equals(
+                        consumer.name(), standIn)) { // consumers are sorted, so no earlier one has the longer name
+                    standIn = Arrays.copyOf(standIn, standIn.length + 1);
+                    standIn[standIn.length - 1] = '-';
+                }
+            }
+            case StreamPart.Claimed claimed -> {
+                expect(claims-- > 0, part);
+                out.id(claimed.id());
+            }
+            case StreamPart.Nacked nacked -> {
+                expect(isBetween() && unclaimed-- > 0, part);
+                nacked(nacked.id());
+            }
+            case StreamPart.Idempotence ofProducers -> {
+                if (withProducers) {
+                    producerPart(ofProducers);
+                }
+            }
         }
         if (isGroupOpen && isBetween()) {
             isGroupOpen = false;
@@ -187,27 +198,32 @@ final class StreamWriter {
         }
     }
 
-    private void producerPart(StreamPart part) throws IOException {
+    private void producerPart(StreamPart.Idempotence part) throws IOException {
         expect(!ended && stateWritten && groups == 0 && isBetween(), part);
-        if (part instanceof StreamPart.Producers all) {
-            out.number(all.durationSeconds());
-            out.number(all.max());
-            producers = all.count();
-            out.number(producers);
-        } else if (part instanceof StreamPart.Producer producer) {
-            expect(producers-- > 0 && messages == 0, part);
-            out.text(producer.name());
-            messages = producer.messages();
-            out.number(messages);
-        } else if (part instanceof StreamPart.Message message) {
-            expect(messages-- > 0, part);
-            out.text(message.name());
-            numbers(message.id());
-        } else if (part instanceof StreamPart.Sent sent) {
-            expect(producers == 0 && messages == 0, part);
-            out.number(sent.added());
-            out.number(sent.duplicates());
-            ended = true;
+        switch (part) {
+            case StreamPart.Producers all -> {
+                out.number(all.durationSeconds());
+                out.number(all.max());
+                producers = all.count();
+                out.number(producers);
+            }
+            case StreamPart.Producer producer -> {
+                expect(producers-- > 0 && messages == 0, part);
+                out.text(producer.name());
+                messages = producer.messages();
+                out.number(messages);
+            }
+            case StreamPart.Message message -> {
+                expect(messages-- > 0, part);
+                out.text(message.name());
+                numbers(message.id());
+            }
+            case StreamPart.Sent sent -> {
+                expect(producers == 0 && messages == 0, part);
+                out.number(sent.added());
+                out.number(sent.duplicates());
+                ended = true;
+            }
         }
     }
 

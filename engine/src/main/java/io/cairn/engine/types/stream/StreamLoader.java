@@ -53,43 +53,44 @@ public final class StreamLoader implements CollectionLoader {
 
     @Override
     public void part(StreamPart part) {
-        if (part instanceof StreamPart.Entry entry) {
-            byte[] value = StreamRows.words(entry.words(), 0);
-            widestBytes = Math.max(widestBytes, value.length);
-            batch.put(Family.ROWS, StreamRows.entryKey(version, entry.id()), value);
-        } else if (part instanceof StreamPart.State stated) {
-            state = stated;
-        } else if (part instanceof StreamPart.Group begun) {
-            group = begun;
-            keeps = begun.pending() <= keptMax;
-            kept = new StreamPart.Pending[keeps ? (int) begun.pending() : 0];
-            keptCount = 0;
-        } else if (part instanceof StreamPart.Pending pending) {
-            pending(pending);
-        } else if (part instanceof StreamPart.Consumers consumers) {
-            StreamPart.Group of = group();
-            byte[] row = StreamRows.group(of.lastId(), of.entriesRead(), of.pending(), consumers.count());
-            batch.put(Family.ROWS, StreamRows.groupKey(version, of.name()), row);
-        } else if (part instanceof StreamPart.Consumer begun) {
-            consumer = begun.name();
-            byte[] row = StreamRows.consumer(begun.seenMillis(), begun.activeMillis(), begun.pending());
-            batch.put(Family.ROWS, StreamRows.consumerKey(version, group().name(), consumer), row);
-        } else if (part instanceof StreamPart.Claimed claimed) {
-            claimed(claimed.id());
-        } else if (part instanceof StreamPart.Nacked next) {
-            nacked(next.id());
-        } else if (part instanceof StreamPart.Producers all) {
-            producers = new ProducerState(all.durationSeconds(), all.max(), 0, 0, 0);
-        } else if (part instanceof StreamPart.Producer begun) {
-            producer = begun.name();
-            producersSeen++;
-            messages = 0;
-            missing = begun.messages();
-        } else if (part instanceof StreamPart.Message message) {
-            message(message);
-        } else if (part instanceof StreamPart.Sent sent) {
-            producers = new ProducerState(
-                    producers.durationSeconds(), producers.max(), producersSeen, sent.added(), sent.duplicates());
+        switch (part) {
+            case StreamPart.Entry entry -> {
+                byte[] value = StreamRows.words(entry.words(), 0);
+                widestBytes = Math.max(widestBytes, value.length);
+                batch.put(Family.ROWS, StreamRows.entryKey(version, entry.id()), value);
+            }
+            case StreamPart.State stated -> state = stated;
+            case StreamPart.Group begun -> {
+                group = begun;
+                keeps = begun.pending() <= keptMax;
+                kept = new StreamPart.Pending[keeps ? (int) begun.pending() : 0];
+                keptCount = 0;
+            }
+            case StreamPart.Pending pending -> pending(pending);
+            case StreamPart.Consumers consumers -> {
+                StreamPart.Group of = group();
+                byte[] row = StreamRows.group(of.lastId(), of.entriesRead(), of.pending(), consumers.count());
+                batch.put(Family.ROWS, StreamRows.groupKey(version, of.name()), row);
+            }
+            case StreamPart.Consumer begun -> {
+                consumer = begun.name();
+                byte[] row = StreamRows.consumer(begun.seenMillis(), begun.activeMillis(), begun.pending());
+                batch.put(Family.ROWS, StreamRows.consumerKey(version, group().name(), consumer), row);
+            }
+            case StreamPart.Claimed claimed -> claimed(claimed.id());
+            case StreamPart.Nacked next -> nacked(next.id());
+            case StreamPart.Producers all -> producers = new ProducerState(all.durationSeconds(), all.max(), 0, 0, 0);
+            case StreamPart.Producer begun -> {
+                producer = begun.name();
+                producersSeen++;
+                messages = 0;
+                missing = begun.messages();
+            }
+            case StreamPart.Message message -> message(message);
+            case StreamPart.Sent sent ->
+                producers = new ProducerState(
+                        producers.durationSeconds(), producers.max(), producersSeen, sent.added(), sent.duplicates());
+            case StreamPart.Head _ -> {}
         }
     }
 

@@ -24,61 +24,36 @@ public final class ReplyEncoder {
 
     /** Writes a reply for the RESP version {@code protocol}, 2 or 3. */
     public static void write(ReplyBuffer out, Reply reply, int protocol) {
-        if (reply instanceof Reply.Bulk bulk) {
-            writeBulk(out, bulk.bytes(), bulk.from(), bulk.to());
-        } else if (reply == Reply.OK) {
-            out.put(OK);
-        } else if (reply instanceof Reply.Int integer) {
-            out.header(':', integer.value());
-        } else if (reply instanceof Reply.Null) {
-            out.put(protocol == 2 ? NULL_2 : NULL_3);
-        } else if (reply instanceof Reply.Array array) {
-            writeAll(out, '*', array.items(), protocol);
-        } else {
-            writeRare(out, reply, protocol);
-        }
-    }
-
-    private static void writeRare(ReplyBuffer out, Reply reply, int protocol) {
         boolean resp2 = protocol == 2;
-        if (reply instanceof Reply.Simple simple) {
-            writeLine(out, '+', simple.text());
-        } else if (reply instanceof Reply.Error error) {
-            writeLine(out, '-', error.text());
-        } else if (reply instanceof Reply.NullArray) {
-            out.put(resp2 ? NULL_ARRAY_2 : NULL_3);
-        } else if (reply instanceof Reply.Pairs pairs) {
-            out.header(
-                    resp2 ? '*' : '%',
-                    resp2 ? pairs.items().size() : pairs.items().size() / 2);
-            pairs.items().forEach(item -> write(out, item, protocol));
-        } else if (reply instanceof Reply.Members members) {
-            writeAll(out, resp2 ? '*' : '~', members.items(), protocol);
-        } else if (reply instanceof Reply.Push push) {
-            writeAll(out, resp2 ? '*' : '>', push.items(), protocol);
-        } else if (reply instanceof Reply.Real real) {
-            writeDouble(out, Doubles.format(real.value()), resp2);
-        } else if (reply instanceof Reply.Decimal decimal) {
-            writeDouble(out, decimal.digits(), resp2);
-        } else if (reply instanceof Reply.Bool bool) {
-            if (resp2) {
-                out.header(':', bool.value() ? 1 : 0);
-            } else {
-                writeLine(out, '#', bool.value() ? "t" : "f");
+        switch (reply) { // tests the cases in order, so the frequent ones are first
+            case Reply.Bulk bulk -> writeBulk(out, bulk.bytes(), bulk.from(), bulk.to());
+            case Reply.Simple simple -> {
+                if (simple == Reply.OK) {
+                    out.put(OK);
+                } else {
+                    writeLine(out, '+', simple.text());
+                }
             }
-        } else if (reply instanceof Reply.BigNumber number) {
-            if (resp2) {
-                byte[] digits = TextBytes.bytes(number.digits());
-                writeBulk(out, digits, 0, digits.length);
-            } else {
-                writeLine(out, '(', number.digits());
+            case Reply.Int integer -> out.header(':', integer.value());
+            case Reply.Null _ -> out.put(resp2 ? NULL_2 : NULL_3);
+            case Reply.Array array -> writeAll(out, '*', array.items(), protocol);
+            case Reply.Error error -> writeLine(out, '-', error.text());
+            case Reply.NullArray _ -> out.put(resp2 ? NULL_ARRAY_2 : NULL_3);
+            case Reply.Pairs pairs -> {
+                out.header(
+                        resp2 ? '*' : '%',
+                        resp2 ? pairs.items().size() : pairs.items().size() / 2);
+                pairs.items().forEach(item -> write(out, item, protocol));
             }
-        } else if (reply instanceof Reply.Verbatim verbatim) {
-            writeVerbatim(out, verbatim, resp2);
-        } else if (reply instanceof Reply.Several several) {
-            several.items().forEach(item -> write(out, item, protocol));
-        } else if (!(reply instanceof Reply.Silent)) {
-            throw new IllegalArgumentException("no encoding for " + reply.getClass());
+            case Reply.Members members -> writeAll(out, resp2 ? '*' : '~', members.items(), protocol);
+            case Reply.Push push -> writeAll(out, resp2 ? '*' : '>', push.items(), protocol);
+            case Reply.Real real -> writeDouble(out, Doubles.format(real.value()), resp2);
+            case Reply.Decimal decimal -> writeDouble(out, decimal.digits(), resp2);
+            case Reply.Bool bool -> writeBool(out, bool.value(), resp2);
+            case Reply.BigNumber number -> writeBigNumber(out, number.digits(), resp2);
+            case Reply.Verbatim verbatim -> writeVerbatim(out, verbatim, resp2);
+            case Reply.Several several -> several.items().forEach(item -> write(out, item, protocol));
+            case Reply.Silent _ -> {}
         }
     }
 
@@ -102,6 +77,23 @@ public final class ReplyEncoder {
             out.put(',');
             out.put(digits);
             out.endLine();
+        }
+    }
+
+    private static void writeBool(ReplyBuffer out, boolean value, boolean resp2) {
+        if (resp2) {
+            out.header(':', value ? 1 : 0);
+        } else {
+            writeLine(out, '#', value ? "t" : "f");
+        }
+    }
+
+    private static void writeBigNumber(ReplyBuffer out, String digits, boolean resp2) {
+        if (resp2) {
+            byte[] bytes = TextBytes.bytes(digits);
+            writeBulk(out, bytes, 0, bytes.length);
+        } else {
+            writeLine(out, '(', digits);
         }
     }
 

@@ -62,47 +62,45 @@ final class LuaConversions {
     /** Converts a command's reply, using the protocol version that the script has chosen. */
     static @Nullable Object of(Lua lua, Reply reply, int protocol) {
         boolean old = protocol == 2;
-        if (reply instanceof Reply.Bulk bulk) {
-            boolean isWhole = bulk.from() == 0 && bulk.to() == bulk.bytes().length;
-            return lua.string(isWhole ? bulk.bytes() : Arrays.copyOfRange(bulk.bytes(), bulk.from(), bulk.to()));
-        } else if (reply instanceof Reply.Int integer) {
-            return (double) integer.value();
-        } else if (reply instanceof Reply.Null || reply instanceof Reply.NullArray) {
-            return old ? false : null;
-        } else if (reply instanceof Reply.Simple simple) {
-            return field(lua, OK, lua.string(TextBytes.bytes(simple.text())));
-        } else if (reply instanceof Reply.Error error) {
-            return commandError(lua, error.text());
-        } else if (reply instanceof Reply.Array array) {
-            return items(lua, array.items(), protocol);
-        } else if (reply instanceof Reply.Real real) {
-            return number(lua, Doubles.format(real.value()), real.value(), old);
-        } else if (reply instanceof Reply.Decimal decimal) {
-            return number(
-                    lua,
-                    decimal.digits(),
-                    Double.parseDouble(new String(decimal.digits(), StandardCharsets.US_ASCII)),
-                    old);
-        } else if (reply instanceof Reply.Bool bool) {
-            return old ? (Object) (bool.value() ? 1.0 : 0.0) : (Object) bool.value();
-        } else if (reply instanceof Reply.BigNumber number) {
-            LuaString digits = lua.string(number.digits().getBytes(StandardCharsets.US_ASCII));
-            return old ? digits : field(lua, BIG_NUMBER, digits);
-        } else if (reply instanceof Reply.Pairs pairs) {
-            return old ? items(lua, pairs.items(), protocol) : field(lua, MAP, map(lua, pairs.items(), protocol));
-        } else if (reply instanceof Reply.Members members) {
-            return old ? items(lua, members.items(), protocol) : field(lua, SET, set(lua, members.items(), protocol));
-        } else if (reply instanceof Reply.Verbatim verbatim) {
-            LuaString text = lua.string(verbatim.text());
-            if (old) {
-                return text;
+        return switch (reply) {
+            case Reply.Bulk bulk -> {
+                boolean isWhole = bulk.from() == 0 && bulk.to() == bulk.bytes().length;
+                yield lua.string(isWhole ? bulk.bytes() : Arrays.copyOfRange(bulk.bytes(), bulk.from(), bulk.to()));
             }
-            LuaTable parts = field(lua, FORMAT, LuaString.of(verbatim.format()));
-            parts.put(STRING, text);
-            return field(lua, VERBATIM, parts);
-        }
-        throw new ConversionException(
-                "no Lua conversion for " + reply.getClass().getSimpleName());
+            case Reply.Int integer -> (double) integer.value();
+            case Reply.Null _, Reply.NullArray _ -> old ? false : null;
+            case Reply.Simple simple -> field(lua, OK, lua.string(TextBytes.bytes(simple.text())));
+            case Reply.Error error -> commandError(lua, error.text());
+            case Reply.Array array -> items(lua, array.items(), protocol);
+            case Reply.Real real -> number(lua, Doubles.format(real.value()), real.value(), old);
+            case Reply.Decimal decimal ->
+                number(
+                        lua,
+                        decimal.digits(),
+                        Double.parseDouble(new String(decimal.digits(), StandardCharsets.US_ASCII)),
+                        old);
+            case Reply.Bool bool -> old ? (Object) (bool.value() ? 1.0 : 0.0) : (Object) bool.value();
+            case Reply.BigNumber number -> {
+                LuaString digits = lua.string(number.digits().getBytes(StandardCharsets.US_ASCII));
+                yield old ? digits : field(lua, BIG_NUMBER, digits);
+            }
+            case Reply.Pairs pairs ->
+                old ? items(lua, pairs.items(), protocol) : field(lua, MAP, map(lua, pairs.items(), protocol));
+            case Reply.Members members ->
+                old ? items(lua, members.items(), protocol) : field(lua, SET, set(lua, members.items(), protocol));
+            case Reply.Verbatim verbatim -> {
+                LuaString text = lua.string(verbatim.text());
+                if (old) {
+                    yield text;
+                }
+                LuaTable parts = field(lua, FORMAT, LuaString.of(verbatim.format()));
+                parts.put(STRING, text);
+                yield field(lua, VERBATIM, parts);
+            }
+            case Reply.Push _, Reply.Several _, Reply.Silent _ ->
+                throw new ConversionException(
+                        "no Lua conversion for " + reply.getClass().getSimpleName());
+        };
     }
 
     private static LuaTable field(Lua lua, LuaString name, Object value) {

@@ -92,30 +92,29 @@ public final class Compiler extends Emitter {
 
     private void statement(Statement statement) throws SyntaxError {
         int before = top;
-        if (statement instanceof Tree.Declare declare) {
-            declare(declare);
-            return;
-        } else if (statement instanceof Tree.DeclareFunction declare) {
-            declare(declare);
-            return;
-        } else if (statement instanceof Tree.Run run) {
-            call(run.call(), register(run.call().line), 1, false);
-        } else if (statement instanceof Tree.Assign assign) {
-            assign(assign);
-        } else if (statement instanceof Tree.If choice) {
-            choose(choice);
-        } else if (statement instanceof Tree.Return end) {
-            end(end);
-        } else if (statement instanceof Tree.Block block) {
-            statements(block.statements());
-        } else if (statement instanceof Tree.Break) {
-            Objects.requireNonNull(breaks, "no loop to break").add(emit(lastLine(), Code.to(Code.JUMP, 0, 0)));
-        } else {
-            List<Integer> breaksAround = breaks;
-            breaks = new ArrayList<>();
-            loop(statement);
-            patchJump(breaks);
-            breaks = breaksAround;
+        switch (statement) {
+            case Tree.Declare declare -> {
+                declare(declare);
+                return;
+            }
+            case Tree.DeclareFunction declare -> {
+                declare(declare);
+                return;
+            }
+            case Tree.Run run -> call(run.call(), register(run.call().line), 1, false);
+            case Tree.Assign assign -> assign(assign);
+            case Tree.If choice -> choose(choice);
+            case Tree.Return end -> end(end);
+            case Tree.Block block -> statements(block.statements());
+            case Tree.Break _ ->
+                Objects.requireNonNull(breaks, "no loop to break").add(emit(lastLine(), Code.to(Code.JUMP, 0, 0)));
+            case Tree.Loop loop -> {
+                List<Integer> breaksAround = breaks;
+                breaks = new ArrayList<>();
+                loop(loop);
+                patchJump(breaks);
+                breaks = breaksAround;
+            }
         }
         top = before;
     }
@@ -199,7 +198,7 @@ public final class Compiler extends Emitter {
     }
 
     private void assign(Tree.Assign assign) throws SyntaxError {
-        List<Expression> targets = assign.targets();
+        List<Tree.Target> targets = assign.targets();
         if (targets.size() == 1 && assign.values().size() == 1) {
             assign(targets.get(0), assign.values().get(0), assign.line());
             return;
@@ -221,24 +220,27 @@ public final class Compiler extends Emitter {
         int first = top;
         spread(assign.values(), targets.size(), assign.line());
         for (int i = exponent.length - 1; i >= 0; i--) {
-            Expression target = targets.get(i);
-            if (target instanceof Tree.Index index) {
-                emit(assign.line(), Code.of(Code.SET, exponent[i][0], exponent[i][1], first + i), name(index.table));
-            } else {
-                store(target, first + i, assign.line());
+            switch (targets.get(i)) {
+                case Tree.Index index ->
+                    emit(
+                            assign.line(),
+                            Code.of(Code.SET, exponent[i][0], exponent[i][1], first + i),
+                            name(index.table));
+                case Tree.Name name -> store(name, first + i, assign.line());
             }
         }
     }
 
-    private void assign(Expression target, Expression value, int line) throws SyntaxError {
-        if (target instanceof Tree.Local local && !local.variable.isShared && writesLast(value)) {
-            load(value, local.variable.register);
-        } else if (target instanceof Tree.Index index) {
-            int table = inRegister(index.table);
-            int key = operand(index.key);
-            emit(line, Code.of(Code.SET, table, key, operand(value)), name(index.table));
-        } else {
-            store(target, operand(value), line);
+    private void assign(Tree.Target target, Expression value, int line) throws SyntaxError {
+        switch (target) {
+            case Tree.Local local
+            when !local.variable.isShared && writesLast(value) -> load(value, local.variable.register);
+            case Tree.Index index -> {
+                int table = inRegister(index.table);
+                int key = operand(index.key);
+                emit(line, Code.of(Code.SET, table, key, operand(value)), name(index.table));
+            }
+            case Tree.Name name -> store(name, operand(value), line);
         }
     }
 
@@ -254,22 +256,20 @@ public final class Compiler extends Emitter {
                 || (value instanceof Tree.Operation other && other.operator == Lexer.CONCAT);
     }
 
-    private void store(Expression target, int value, int line) {
-        if (target instanceof Tree.Local local) {
-            int register = local.variable.register;
-            if (local.variable.isShared) {
-                emit(line, Code.of(Code.SET_CELL, register, value, 0));
-            } else if ((value & Code.CONSTANT) != 0) {
-                emit(line, Code.to(Code.LOAD, register, value - Code.CONSTANT));
-            } else {
-                emit(line, Code.of(Code.MOVE, register, value, 0));
+    private void store(Tree.Name target, int value, int line) {
+        switch (target) {
+            case Tree.Local local -> {
+                int register = local.variable.register;
+                if (local.variable.isShared) {
+                    emit(line, Code.of(Code.SET_CELL, register, value, 0));
+                } else if ((value & Code.CONSTANT) != 0) {
+                    emit(line, Code.to(Code.LOAD, register, value - Code.CONSTANT));
+                } else {
+                    emit(line, Code.of(Code.MOVE, register, value, 0));
+                }
             }
-        } else if (target instanceof Tree.FromOuter outer) {
-            emit(line, Code.of(Code.SET_UPVALUE, outer.number, value, 0));
-        } else if (target instanceof Tree.Global global) {
-            emit(line, Code.of(Code.SET_GLOBAL, 0, constant(global.name), value));
-        } else {
-            throw new IllegalStateException("invalid assignment target");
+            case Tree.FromOuter outer -> emit(line, Code.of(Code.SET_UPVALUE, outer.number, value, 0));
+            case Tree.Global global -> emit(line, Code.of(Code.SET_GLOBAL, 0, constant(global.name), value));
         }
     }
 
@@ -329,37 +329,38 @@ public final class Compiler extends Emitter {
         top = before;
     }
 
-    private void loop(Statement statement) throws SyntaxError {
+    private void loop(Tree.Loop statement) throws SyntaxError {
         int start = size;
         List<Integer> ends = new ArrayList<>();
-        if (statement instanceof Tree.While loop) {
-            branch(loop.condition(), false, ends);
-            block(loop.statements());
-            emit(lastLine(), Code.to(Code.JUMP, 0, start));
-            patchJump(ends);
-        } else if (statement instanceof Tree.Repeat loop) {
-            int before = top;
-            statements(loop.statements());
-            branch(loop.until(), false, ends);
-            top = before;
-            ends.forEach(jump -> patchJump(jump, start));
-        } else if (statement instanceof Tree.Count loop) {
-            int first = register(loop.line());
-            load(loop.from(), first);
-            load(loop.to(), register(loop.line()));
-            int step = register(loop.line());
-            load(loop.step() == null ? new Tree.Constant(loop.line(), 1.0) : loop.step(), step);
-            int begin = emit(loop.line(), Code.to(Code.FOR_PREPARE, first, 0));
-            int inside = size;
-            loop.variable().register = register(loop.line());
-            share(loop.variable(), loop.line());
-            block(loop.statements());
-            patchJump(begin);
-            emit(loop.line(), Code.to(Code.FOR_LOOP, first, inside));
-        } else if (statement instanceof Tree.Iterate loop) {
-            iterate(loop);
-        } else {
-            throw new IllegalStateException("unknown statement type");
+        switch (statement) {
+            case Tree.While loop -> {
+                branch(loop.condition(), false, ends);
+                block(loop.statements());
+                emit(lastLine(), Code.to(Code.JUMP, 0, start));
+                patchJump(ends);
+            }
+            case Tree.Repeat loop -> {
+                int before = top;
+                statements(loop.statements());
+                branch(loop.until(), false, ends);
+                top = before;
+                ends.forEach(jump -> patchJump(jump, start));
+            }
+            case Tree.Count loop -> {
+                int first = register(loop.line());
+                load(loop.from(), first);
+                load(loop.to(), register(loop.line()));
+                int step = register(loop.line());
+                load(loop.step() == null ? new Tree.Constant(loop.line(), 1.0) : loop.step(), step);
+                int begin = emit(loop.line(), Code.to(Code.FOR_PREPARE, first, 0));
+                int inside = size;
+                loop.variable().register = register(loop.line());
+                share(loop.variable(), loop.line());
+                block(loop.statements());
+                patchJump(begin);
+                emit(loop.line(), Code.to(Code.FOR_LOOP, first, inside));
+            }
+            case Tree.Iterate loop -> iterate(loop);
         }
     }
 
@@ -416,39 +417,31 @@ public final class Compiler extends Emitter {
     private void load(Expression expression, int target) throws SyntaxError {
         int before = top;
         int line = expression.line;
-        if (expression instanceof Tree.Constant constant) {
-            emit(line, Code.to(Code.LOAD, target, constant(constant.value)));
-        } else if (expression instanceof Tree.Local local) {
-            int register = local.variable.register;
-            if (local.variable.isShared) {
-                emit(line, Code.of(Code.GET_CELL, target, register, 0));
-            } else if (register != target) {
-                emit(line, Code.of(Code.MOVE, target, register, 0));
+        switch (expression) {
+            case Tree.Constant constant -> emit(line, Code.to(Code.LOAD, target, constant(constant.value)));
+            case Tree.Local local -> {
+                int register = local.variable.register;
+                if (local.variable.isShared) {
+                    emit(line, Code.of(Code.GET_CELL, target, register, 0));
+                } else if (register != target) {
+                    emit(line, Code.of(Code.MOVE, target, register, 0));
+                }
             }
-        } else if (expression instanceof Tree.FromOuter outer) {
-            emit(line, Code.of(Code.GET_UPVALUE, target, outer.number, 0));
-        } else if (expression instanceof Tree.Global global) {
-            emit(line, Code.of(Code.GET_GLOBAL, target, constant(global.name), 0));
-        } else if (expression instanceof Tree.Index index) {
-            get(index, target);
-        } else if (expression instanceof Tree.Call call) {
-            int first = target == top - 1 ? target : register(line);
-            call(call, first, 2, false);
-            if (first != target) {
-                emit(line, Code.of(Code.MOVE, target, first, 0));
+            case Tree.FromOuter outer -> emit(line, Code.of(Code.GET_UPVALUE, target, outer.number, 0));
+            case Tree.Global global -> emit(line, Code.of(Code.GET_GLOBAL, target, constant(global.name), 0));
+            case Tree.Index index -> get(index, target);
+            case Tree.Call call -> {
+                int first = target == top - 1 ? target : register(line);
+                call(call, first, 2, false);
+                if (first != target) {
+                    emit(line, Code.of(Code.MOVE, target, first, 0));
+                }
             }
-        } else if (expression instanceof Tree.Dots) {
-            emit(line, Code.of(Code.VARARG, target, 1, 0));
-        } else if (expression instanceof Tree.Single single) {
-            load(single.of, target);
-        } else if (expression instanceof Tree.Lambda lambda) {
-            closure(lambda, target);
-        } else if (expression instanceof Tree.Table table) {
-            table(table, target);
-        } else if (expression instanceof Tree.Operation operation) {
-            operate(operation, target);
-        } else {
-            throw new IllegalStateException("unknown expression type");
+            case Tree.Dots _ -> emit(line, Code.of(Code.VARARG, target, 1, 0));
+            case Tree.Single single -> load(single.of, target);
+            case Tree.Lambda lambda -> closure(lambda, target);
+            case Tree.Table table -> table(table, target);
+            case Tree.Operation operation -> operate(operation, target);
         }
         top = before;
     }

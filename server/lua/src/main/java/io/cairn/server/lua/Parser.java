@@ -339,7 +339,7 @@ final class Parser {
             }
         }
         Expression body = body(isMethod, line);
-        return new Tree.Assign(List.of(target), List.of(body), line);
+        return new Tree.Assign(List.of(target(target)), List.of(body), line);
     }
 
     private Statement localFunction() throws SyntaxError {
@@ -368,26 +368,29 @@ final class Parser {
         if (first instanceof Tree.Call call) {
             return new Tree.Run(call);
         }
-        List<Expression> targets = new ArrayList<>();
-        target(first, targets);
+        List<Tree.Target> targets = new ArrayList<>();
+        addTarget(first, targets);
         while (take(',')) {
-            target(suffixed(), targets);
+            addTarget(suffixed(), targets);
         }
         expect('=');
         // With the spare capacity of its lists, an assignment would take more heap than the lexer counts for it.
         return new Tree.Assign(List.copyOf(targets), List.copyOf(expressions()), lexer.lastLine);
     }
 
-    private void target(Expression expression, List<Expression> targets) throws SyntaxError {
-        if (expression instanceof Tree.Call
-                || expression instanceof Tree.Single
-                || expression instanceof Tree.Constant) {
-            throw lexer.error("syntax error");
-        }
+    private void addTarget(Expression expression, List<Tree.Target> targets) throws SyntaxError {
+        Tree.Target target = target(expression);
         if (targets.size() + levels >= MAX_LEVELS) {
             throw limit(scope.body, MAX_LEVELS - levels, "variables in assignment");
         }
-        targets.add(expression);
+        targets.add(target);
+    }
+
+    private Tree.Target target(Expression expression) throws SyntaxError {
+        if (expression instanceof Tree.Target target) {
+            return target;
+        }
+        throw lexer.error("syntax error");
     }
 
     // ---- expressions

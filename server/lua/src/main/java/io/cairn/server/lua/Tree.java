@@ -45,7 +45,7 @@ final class Tree {
     // ---- expressions
 
     /** An expression, which yields one or more values. */
-    abstract static class Expression {
+    abstract static sealed class Expression {
         final int line; // line of its last token, for error messages
         final int depth;
 
@@ -54,6 +54,12 @@ final class Tree {
             this.depth = depth;
         }
     }
+
+    /** An expression to which a value can be assigned. */
+    sealed interface Target {}
+
+    /** A target that is a variable. */
+    sealed interface Name extends Target {}
 
     static final class Constant extends Expression {
         final @Nullable Object value;
@@ -80,7 +86,7 @@ final class Tree {
         }
     }
 
-    static final class Local extends Expression {
+    static final class Local extends Expression implements Name {
         final Variable variable;
 
         Local(int line, Variable variable) {
@@ -90,7 +96,7 @@ final class Tree {
     }
 
     /** A reference to an upvalue. */
-    static final class FromOuter extends Expression {
+    static final class FromOuter extends Expression implements Name {
         final LuaString name;
         final int number;
 
@@ -101,7 +107,7 @@ final class Tree {
         }
     }
 
-    static final class Global extends Expression {
+    static final class Global extends Expression implements Name {
         final LuaString name;
 
         Global(int line, LuaString name) {
@@ -110,7 +116,7 @@ final class Tree {
         }
     }
 
-    static final class Index extends Expression {
+    static final class Index extends Expression implements Target {
         final Expression table;
         final Expression key;
 
@@ -189,21 +195,24 @@ final class Tree {
     // ---- statements
 
     /** A statement. */
-    interface Statement {}
+    sealed interface Statement {}
+
+    /** A statement that {@link Break} ends. */
+    sealed interface Loop extends Statement {}
 
     record Declare(List<Variable> variables, List<Expression> values, int line) implements Statement {}
 
     record DeclareFunction(Variable variable, Lambda function) implements Statement {}
 
-    record Assign(List<Expression> targets, List<Expression> values, int line) implements Statement {}
+    record Assign(List<Target> targets, List<Expression> values, int line) implements Statement {}
 
     record Run(Call call) implements Statement {}
 
     record Block(List<Statement> statements) implements Statement {}
 
-    record While(Expression condition, List<Statement> statements) implements Statement {}
+    record While(Expression condition, List<Statement> statements) implements Loop {}
 
-    record Repeat(List<Statement> statements, Expression until) implements Statement {}
+    record Repeat(List<Statement> statements, Expression until) implements Loop {}
 
     record If(
             List<Expression> conditions,
@@ -217,10 +226,10 @@ final class Tree {
             @Nullable Expression step,
             List<Statement> statements,
             int line)
-            implements Statement {}
+            implements Loop {}
 
     record Iterate(List<Variable> variables, List<Expression> over, List<Statement> statements, int line)
-            implements Statement {}
+            implements Loop {}
 
     record Return(List<Expression> values, int line) implements Statement {}
 

@@ -26,22 +26,27 @@ public final class MessageWriter {
                 message instanceof Heartbeat heartbeat ? heartbeat.gossip().size() : 0;
         int extensions = message instanceof Heartbeat heartbeat ? count(heartbeat.extensions()) : 0;
         header(out, message, entries, extensions);
-        if (message instanceof Heartbeat heartbeat) {
-            heartbeat.gossip().forEach(gossip -> gossip(out, gossip));
-            extensions(out, heartbeat.extensions());
-        } else if (message instanceof Fail fail) {
-            Layout.text(out, fail.failed(), Layout.ID_BYTES);
-        } else if (message instanceof Publish publish) {
-            out.putInt(publish.channel().remaining()).putInt(publish.text().remaining());
-            out.put(publish.channel().duplicate()).put(publish.text().duplicate());
-        } else if (message instanceof Update update) {
-            out.putLong(update.configEpoch());
-            Layout.text(out, update.owner(), Layout.ID_BYTES);
-            slots(out, update.slots());
-        } else if (message instanceof ShardState state) {
-            byte[] payload = payload(state);
-            out.putLong(Layout.MODULE_ID).putInt(payload.length);
-            out.put((byte) (state.isCandidate() ? 1 : 0)).put(payload);
+        switch (message) {
+            case Heartbeat heartbeat -> {
+                heartbeat.gossip().forEach(gossip -> gossip(out, gossip));
+                extensions(out, heartbeat.extensions());
+            }
+            case Fail fail -> Layout.text(out, fail.failed(), Layout.ID_BYTES);
+            case Publish publish -> {
+                out.putInt(publish.channel().remaining()).putInt(publish.text().remaining());
+                out.put(publish.channel().duplicate()).put(publish.text().duplicate());
+            }
+            case Update update -> {
+                out.putLong(update.configEpoch());
+                Layout.text(out, update.owner(), Layout.ID_BYTES);
+                slots(out, update.slots());
+            }
+            case ShardState state -> {
+                byte[] payload = payload(state);
+                out.putLong(Layout.MODULE_ID).putInt(payload.length);
+                out.put((byte) (state.isCandidate() ? 1 : 0)).put(payload);
+            }
+            case BusMessage.Plain _ -> {}
         }
         return out.flip();
     }
@@ -63,20 +68,17 @@ public final class MessageWriter {
     }
 
     private static int bodyBytes(BusMessage message) {
-        if (message instanceof Heartbeat heartbeat) {
-            return heartbeat.gossip().size() * Layout.GOSSIP_BYTES + bytes(heartbeat.extensions());
-        } else if (message instanceof Fail) {
-            return Layout.ID_BYTES;
-        } else if (message instanceof Publish publish) {
-            return Math.toIntExact((long) Layout.PUBLISH_HEAD_BYTES
-                    + publish.channel().remaining()
-                    + publish.text().remaining());
-        } else if (message instanceof Update) {
-            return Layout.UPDATE_BYTES;
-        } else if (message instanceof ShardState state) {
-            return Layout.MODULE_HEAD_BYTES + payload(state).length;
-        }
-        return 0;
+        return switch (message) {
+            case Heartbeat heartbeat -> heartbeat.gossip().size() * Layout.GOSSIP_BYTES + bytes(heartbeat.extensions());
+            case Fail _ -> Layout.ID_BYTES;
+            case Publish publish ->
+                Math.toIntExact((long) Layout.PUBLISH_HEAD_BYTES
+                        + publish.channel().remaining()
+                        + publish.text().remaining());
+            case Update _ -> Layout.UPDATE_BYTES;
+            case ShardState state -> Layout.MODULE_HEAD_BYTES + payload(state).length;
+            case BusMessage.Plain _ -> 0;
+        };
     }
 
     private static void header(ByteBuffer out, BusMessage message, int entries, int extensions) {

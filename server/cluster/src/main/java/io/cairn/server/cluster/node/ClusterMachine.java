@@ -507,28 +507,32 @@ public final class ClusterMachine {
     }
 
     private void handle(KnownNode sender, BusMessage message) {
-        if (message instanceof Fail fail) {
-            @Nullable KnownNode failed = nodes.find(fail.failed());
-            if (failed != null) {
-                detector.fail(failed);
-            }
-        } else if (message instanceof Update update) {
-            update(update);
-        } else if (message instanceof Publish publish) {
-            ports.deliver(publish.type() == BusMessage.Type.PUBLISHSHARD, publish.channel(), publish.text());
-        } else if (message instanceof ShardState state) {
-            shard.received(sender, state);
-            continueCandidacy();
-        } else if (message instanceof Plain plain) {
-            switch (plain.type()) {
-                case AUTH_REQUEST -> votes.asked(sender, plain.header());
-                case AUTH_ACK -> election.voted(sender, plain.header());
-                case MFSTART -> {
-                    manualFailover.asked(sender, plain.header());
-                    election.tick();
+        switch (message) {
+            case Fail fail -> {
+                @Nullable KnownNode failed = nodes.find(fail.failed());
+                if (failed != null) {
+                    detector.fail(failed);
                 }
-                default -> throw new IllegalStateException("no handler for " + plain.type());
             }
+            case Update update -> update(update);
+            case Publish publish ->
+                ports.deliver(publish.type() == BusMessage.Type.PUBLISHSHARD, publish.channel(), publish.text());
+            case ShardState state -> {
+                shard.received(sender, state);
+                continueCandidacy();
+            }
+            case Plain plain -> {
+                switch (plain.type()) {
+                    case AUTH_REQUEST -> votes.asked(sender, plain.header());
+                    case AUTH_ACK -> election.voted(sender, plain.header());
+                    case MFSTART -> {
+                        manualFailover.asked(sender, plain.header());
+                        election.tick();
+                    }
+                    default -> throw new IllegalStateException("no handler for " + plain.type());
+                }
+            }
+            case Heartbeat _ -> {} // handled before its sender is known
         }
     }
 

@@ -175,34 +175,42 @@ public final class KeyCommandWriter implements EntrySink {
         if (!(part instanceof StreamPart.Claimed)) {
             finishConsumer();
         }
-        if (part instanceof StreamPart.Entry entry) {
-            placeholders.addBefore(entry.id(), commands, output);
-            output.command(commands.entry(entry.id(), List.of(entry.words())));
-        } else if (part instanceof StreamPart.State state) {
-            state(state);
-        } else if (part instanceof StreamPart.Group next) {
-            group = next.name();
-            pending.begin(next.pending());
-            output.command(commands.group(true, group, next.lastId(), next.entriesRead()));
-        } else if (part instanceof StreamPart.Pending next) {
-            pending.add(next);
-        } else if (part instanceof StreamPart.Consumer next) {
-            consumer = next.name();
-            unfinished = next;
-            output.command(commands.consumer(group, consumer));
-        } else if (part instanceof StreamPart.Claimed next) {
-            StreamPart.Pending entry = pending.find(next.id());
-            output.command(
-                    commands.claim(group, consumer, List.of(entry.id()), entry.deliveredMillis(), entry.deliveries()));
-        } else if (part instanceof StreamPart.Nacked next) {
-            long deliveries = pending.find(next.id()).deliveries();
-            // On another server, a consumer with an empty name holds the entry, which is idle since time 0.
-            output.command(
-                    knowsNack
-                            ? commands.nack(group, next.id(), deliveries)
-                            : commands.claim(group, new byte[0], List.of(next.id()), 0, deliveries));
-        } else if (knowsProducers) {
-            ofProducers(part);
+        switch (part) {
+            case StreamPart.Entry entry -> {
+                placeholders.addBefore(entry.id(), commands, output);
+                output.command(commands.entry(entry.id(), List.of(entry.words())));
+            }
+            case StreamPart.State state -> state(state);
+            case StreamPart.Group next -> {
+                group = next.name();
+                pending.begin(next.pending());
+                output.command(commands.group(true, group, next.lastId(), next.entriesRead()));
+            }
+            case StreamPart.Pending next -> pending.add(next);
+            case StreamPart.Consumer next -> {
+                consumer = next.name();
+                unfinished = next;
+                output.command(commands.consumer(group, consumer));
+            }
+            case StreamPart.Claimed next -> {
+                StreamPart.Pending entry = pending.find(next.id());
+                output.command(commands.claim(
+                        group, consumer, List.of(entry.id()), entry.deliveredMillis(), entry.deliveries()));
+            }
+            case StreamPart.Nacked next -> {
+                long deliveries = pending.find(next.id()).deliveries();
+                // On another server, a consumer with an empty name holds the entry, which is idle since time 0.
+                output.command(
+                        knowsNack
+                                ? commands.nack(group, next.id(), deliveries)
+                                : commands.claim(group, new byte[0], List.of(next.id()), 0, deliveries));
+            }
+            case StreamPart.Idempotence next -> {
+                if (knowsProducers) {
+                    ofProducers(next);
+                }
+            }
+            case StreamPart.Head _, StreamPart.Consumers _ -> {}
         }
     }
 
@@ -213,13 +221,16 @@ public final class KeyCommandWriter implements EntrySink {
         }
     }
 
-    private void ofProducers(StreamPart part) throws IOException {
-        if (part instanceof StreamPart.Producers all) {
-            output.command(commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.max()));
-        } else if (part instanceof StreamPart.Producer next) {
-            producer = next.name();
-        } else if (part instanceof StreamPart.Message next && !next.id().isAfter(placeholders.top(stream))) {
-            output.command(commands.message(producer, next.name(), next.id()));
+    private void ofProducers(StreamPart.Idempotence part) throws IOException {
+        switch (part) {
+            case StreamPart.Producers all ->
+                output.command(
+                        commands.of("XCFGSET", "IDMP-DURATION", all.durationSeconds(), "IDMP-MAXSIZE", all.max()));
+            case StreamPart.Producer next -> producer = next.name();
+            case StreamPart.Message next
+            when !next.id().isAfter(placeholders.top(stream)) ->
+                output.command(commands.message(producer, next.name(), next.id()));
+            case StreamPart.Message _, StreamPart.Sent _ -> {}
         }
     }
 

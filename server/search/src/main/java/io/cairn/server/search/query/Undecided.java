@@ -57,24 +57,25 @@ public final class Undecided {
 
     /** Returns the fields that a condition tests itself, rather than through its parts. */
     private List<Field> fields(Condition condition) {
-        if (condition instanceof Condition.OnTerms terms) {
-            return terms.fields();
-        } else if (condition instanceof Condition.Phrase phrase) {
-            return phrase.fields();
-        } else if (condition instanceof Condition.Close close) {
-            // Each field between two others adds to the distance of their words.
-            List<Field> searched = Keyword.textFields(close);
-            return searched.size() > 1 ? schema.textFields() : searched;
-        } else if (condition instanceof Condition.Range range) {
-            return List.of(range.field());
-        } else if (condition instanceof Condition.Within circle) {
-            return List.of(circle.field());
-        } else if (condition instanceof Condition.Near near) {
-            return List.of(near.target().field());
-        } else if (condition instanceof Condition.Missing missing) {
-            return List.of(missing.field());
-        }
-        return List.of();
+        return switch (condition) {
+            case Condition.OnTerms terms -> terms.fields();
+            case Condition.Phrase phrase -> phrase.fields();
+            case Condition.Close close -> {
+                // Each field between two others adds to the distance of their words.
+                List<Field> searched = Keyword.textFields(close);
+                yield searched.size() > 1 ? schema.textFields() : searched;
+            }
+            case Condition.Range range -> List.of(range.field());
+            case Condition.Within circle -> List.of(circle.field());
+            case Condition.Near near -> List.of(near.target().field());
+            case Condition.Missing missing -> List.of(missing.field());
+            case Condition.And _,
+                    Condition.Or _,
+                    Condition.Not _,
+                    Condition.Weighted _,
+                    Condition.Omitted _,
+                    Condition.Keys _ -> List.of();
+        };
     }
 
     private static Condition or(Condition one, Condition other) {

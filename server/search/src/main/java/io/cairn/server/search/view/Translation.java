@@ -114,66 +114,67 @@ final class Translation {
 
     private Query translate(Condition condition) throws IOException {
         clauses++;
-        if (condition instanceof Condition.And and) {
-            return and(and.parts());
-        } else if (condition instanceof Condition.Or or) {
-            List<Query> parts = new ArrayList<>();
-            for (Condition part : or.parts()) {
-                parts.add(translate(part));
+        return switch (condition) {
+            case Condition.And and -> and(and.parts());
+            case Condition.Or or -> {
+                List<Query> parts = new ArrayList<>();
+                for (Condition part : or.parts()) {
+                    parts.add(translate(part));
+                }
+                yield or(parts);
             }
-            return or(parts);
-        } else if (condition instanceof Condition.Not) {
-            return and(List.of(condition));
-        } else if (condition instanceof Condition.Weighted weighted) {
-            return weighted.isOptional() ? MatchAllDocsQuery.INSTANCE : translate(weighted.part());
-        } else if (condition instanceof Condition.OnTerms terms) {
-            Map<Field, List<BytesRef>> byField = expansions.of(terms);
-            if (byField.isEmpty() && terms instanceof Condition.Similar similar) {
+            case Condition.Not _ -> and(List.of(condition));
+            case Condition.Weighted weighted ->
+                weighted.isOptional() ? MatchAllDocsQuery.INSTANCE : translate(weighted.part());
+            case Condition.OnTerms terms -> {
+                Map<Field, List<BytesRef>> byField = expansions.of(terms);
+                if (byField.isEmpty() && terms instanceof Condition.Similar similar) {
+                    bitSets++;
+                    yield SegmentQuery.of(similar, view.deadline());
+                }
+                List<Query> parts = new ArrayList<>();
+                byField.forEach((field, some) -> parts.add(anyOf(Layout.indexed(field), some)));
+                yield or(parts);
+            }
+            case Condition.Close close ->
+                new BooleanQuery.Builder()
+                        .add(translate(close.all()), Occur.FILTER)
+                        .add(new CloseQuery(close, expansions, view.deadline(), reserve), Occur.FILTER)
+                        .build();
+            case Condition.Phrase phrase -> {
+                reserve.accept(2L
+                        * ITERATOR_BYTES
+                        * phrase.words().size()
+                        * phrase.fields().size());
+                BytesRef[] words = phrase.words().stream().map(Layout::term).toArray(BytesRef[]::new);
+                yield or(phrase.fields().stream()
+                        .<Query>map(field -> new PhraseQuery(Layout.indexed(field), words))
+                        .toList());
+            }
+            case Condition.Range range -> {
                 bitSets++;
-                return SegmentQuery.of(similar, view.deadline());
+                yield new IndexOrDocValuesQuery(
+                        DoublePoint.newRangeQuery(Layout.indexed(range.field()), range.min(), range.max()),
+                        SortedNumericDocValuesField.newSlowRangeQuery(
+                                Layout.column(range.field()),
+                                NumericUtils.doubleToSortableLong(range.min()),
+                                NumericUtils.doubleToSortableLong(range.max())));
             }
-            List<Query> parts = new ArrayList<>();
-            byField.forEach((field, some) -> parts.add(anyOf(Layout.indexed(field), some)));
-            return or(parts);
-        } else if (condition instanceof Condition.Close close) {
-            return new BooleanQuery.Builder()
-                    .add(translate(close.all()), Occur.FILTER)
-                    .add(new CloseQuery(close, expansions, view.deadline(), reserve), Occur.FILTER)
-                    .build();
-        } else if (condition instanceof Condition.Phrase phrase) {
-            reserve.accept(2L
-                    * ITERATOR_BYTES
-                    * phrase.words().size()
-                    * phrase.fields().size());
-            BytesRef[] words = phrase.words().stream().map(Layout::term).toArray(BytesRef[]::new);
-            return or(phrase.fields().stream()
-                    .<Query>map(field -> new PhraseQuery(Layout.indexed(field), words))
-                    .toList());
-        } else if (condition instanceof Condition.Range range) {
-            bitSets++;
-            return new IndexOrDocValuesQuery(
-                    DoublePoint.newRangeQuery(Layout.indexed(range.field()), range.min(), range.max()),
-                    SortedNumericDocValuesField.newSlowRangeQuery(
-                            Layout.column(range.field()),
-                            NumericUtils.doubleToSortableLong(range.min()),
-                            NumericUtils.doubleToSortableLong(range.max())));
-        } else if (condition instanceof Condition.Within circle) {
-            bitSets++;
-            return SegmentQuery.of(circle);
-        } else if (condition instanceof Condition.Near near) {
-            return SegmentQuery.of(near, view.deadline());
-        } else if (condition instanceof Condition.Missing missing) {
-            return new TermQuery(new Term(Layout.MISSING, Layout.indexed(missing.field())));
-        } else if (condition instanceof Condition.Omitted omitted) {
-            return anyOf(
-                    Layout.OMITTED,
-                    omitted.fields().stream()
-                            .map(field -> Layout.term(Layout.indexed(field)))
-                            .toList());
-        }
-        return anyOf(
-                Layout.ID,
-                ((Condition.Keys) condition).keys().stream().map(Layout::id).toList());
+            case Condition.Within circle -> {
+                bitSets++;
+                yield SegmentQuery.of(circle);
+            }
+            case Condition.Near near -> SegmentQuery.of(near, view.deadline());
+            case Condition.Missing missing -> new TermQuery(new Term(Layout.MISSING, Layout.indexed(missing.field())));
+            case Condition.Omitted omitted ->
+                anyOf(
+                        Layout.OMITTED,
+                        omitted.fields().stream()
+                                .map(field -> Layout.term(Layout.indexed(field)))
+                                .toList());
+            case Condition.Keys keys ->
+                anyOf(Layout.ID, keys.keys().stream().map(Layout::id).toList());
+        };
     }
 
     private Query and(List<Condition> parts) throws IOException {
