@@ -1,13 +1,14 @@
 package io.cairn.server.backup.archive;
 
 import com.google.crypto.tink.subtle.AesGcmHkdfStreaming;
-import com.google.crypto.tink.subtle.Hkdf;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.HexFormat;
+import javax.crypto.KDF;
+import javax.crypto.spec.HKDFParameterSpec;
 
 /**
  * A key of 256 bits. This is the only class that uses Tink, so a process without a key never loads that library.
@@ -49,10 +50,11 @@ final class ArchiveKey {
     }
 
     private String derive(String purpose, int bytes) {
+        HKDFParameterSpec parameters = HKDFParameterSpec.ofExtract()
+                .addIKM(secret)
+                .thenExpand(purpose.getBytes(StandardCharsets.UTF_8), bytes);
         try {
-            return HexFormat.of()
-                    .formatHex(Hkdf.computeHkdf(
-                            HMAC, secret, new byte[0], purpose.getBytes(StandardCharsets.UTF_8), bytes));
+            return HexFormat.of().formatHex(KDF.getInstance("HKDF-SHA256").deriveData(parameters));
         } catch (GeneralSecurityException e) {
             throw unsupported(e);
         }

@@ -7,8 +7,11 @@ import java.security.KeyPair;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.spec.X509EncodedKeySpec;
+import javax.crypto.KDF;
 import javax.crypto.KeyAgreement;
 import javax.crypto.Mac;
+import javax.crypto.SecretKey;
+import javax.crypto.spec.HKDFParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
@@ -22,8 +25,10 @@ final class SharedSecret {
     static final int PROOF_BYTES = 32;
     private static final String CURVE = "X25519";
     private static final String HMAC = "HmacSHA256";
+    private static final String HKDF = "HKDF-SHA256";
+    private static final int DERIVED_BYTES = 32;
 
-    private final byte[] extracted;
+    private final SecretKey extracted;
 
     /** @throws LoginException if the peer's key is invalid, or of small order */
     SharedSecret(PrivateKey own, byte[] peerKey, byte[] salt) throws LoginException {
@@ -31,7 +36,13 @@ final class SharedSecret {
             KeyAgreement agreement = KeyAgreement.getInstance(CURVE);
             agreement.init(own);
             agreement.doPhase(KeyFactory.getInstance(CURVE).generatePublic(new X509EncodedKeySpec(peerKey)), true);
-            extracted = hmac(salt, agreement.generateSecret());
+            extracted = KDF.getInstance(HKDF)
+                    .deriveKey(
+                            "Generic",
+                            HKDFParameterSpec.ofExtract()
+                                    .addIKM(agreement.generateSecret())
+                                    .addSalt(salt)
+                                    .extractOnly());
         } catch (GeneralSecurityException e) {
             throw new LoginException("invalid public key", e);
         }
@@ -56,8 +67,12 @@ final class SharedSecret {
     }
 
     private byte[] derive(String purpose, Side side) {
-        String label = "cairn bus " + purpose + " " + side.name();
-        return hmac(extracted, (label + "\1").getBytes(StandardCharsets.US_ASCII)); // the first block of HKDF-Expand
+        byte[] label = ("cairn bus " + purpose + " " + side.name()).getBytes(StandardCharsets.US_ASCII);
+        try {
+            return KDF.getInstance(HKDF).deriveData(HKDFParameterSpec.expandOnly(extracted, label, DERIVED_BYTES));
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime lacks " + HKDF, e);
+        }
     }
 
     private static byte[] hmac(byte[] key, byte[] message) {
