@@ -459,12 +459,10 @@ class ChangesToolIT {
         mirror.verify(second);
     }
 
-    /** The renamed command stands for a member of an earlier release. */
     @Test
-    void readsThroughThePrimaryPortAndSkipsAMemberWithoutTheCommand() throws IOException {
+    void readsThroughThePrimaryPortAndReportsAServerWithoutTheCommand() throws IOException {
         NodeGroup nodes =
                 testbed.add(3, Program.IN_PROCESS, Presets.group(Presets.NEVER_MILLIS, "--shutdown-timeout", "0"));
-        Node old = nodes.get(2).with("--rename-command", "CHANGES", "");
         Node relay = nodes.get(1).withGroupPorts();
         Node primary = StandaloneGroup.create(nodes.start()).awaitHealthy();
         String start = Page.present(primary);
@@ -474,10 +472,6 @@ class ChangesToolIT {
                     List.of("0 [key] [SET, key, 1]"),
                     Page.of(client.call(Page.request(start, "BLOCK", 0))).texts());
         }
-        CommandRun run = CommandRun.of("changes", "-p", old.port(), "--snapshot", "--no-follow")
-                .exited(0);
-        assertTrue(run.messages().contains("unknown command"), run.messages());
-        assertTrue(run.out().contains("[\"SET\",\"key\",\"1\"]"), run.out());
 
         Node alone = testbed.add(Program.IN_PROCESS, "--rename-command", "CHANGES", "")
                 .start();

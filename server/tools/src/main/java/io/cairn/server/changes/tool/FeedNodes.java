@@ -56,12 +56,8 @@ final class FeedNodes implements Closeable {
         this.current = given;
     }
 
-    /**
-     * Repeats a request until a node answers it, or refuses it for good. The first connection must succeed. A member that
-     * lacks the command, as during a rolling upgrade, is skipped unless all members lack it.
-     */
+    /** Repeats a request until a node answers it, or refuses it for good. The first connection must succeed. */
     <T> T call(Request<T> request) throws IOException, InterruptedException {
-        int lacking = 0; // consecutive nodes without the command
         for (int failures = 0; ; failures++) {
             try {
                 T result = request.on(session());
@@ -70,9 +66,7 @@ final class FeedNodes implements Closeable {
                 }
                 return result;
             } catch (IOException e) {
-                lacking = isUnknownCommand(e) ? lacking + 1 : 0;
-                boolean mayRetry = lacking > 0 ? lacking < nodes.size() : isTemporary(e);
-                if (!hasConnected || !mayRetry) {
+                if (!hasConnected || !isTemporary(e)) {
                     throw e;
                 }
                 if (failures == 0) {
@@ -82,10 +76,6 @@ final class FeedNodes implements Closeable {
                 Thread.sleep(failures < FAST_RETRIES ? RETRY_MILLIS : SLOW_RETRY_MILLIS);
             }
         }
-    }
-
-    private static boolean isUnknownCommand(IOException e) {
-        return e instanceof RefusedException refused && refused.error().startsWith("ERR unknown command");
     }
 
     private static boolean isTemporary(IOException e) {
