@@ -8,6 +8,7 @@ import io.cairn.engine.entry.EntrySink;
 import io.cairn.engine.entry.ValueType;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.dataset.Dump;
 import io.cairn.testing.dataset.Peers;
 import io.cairn.testing.dataset.RandomDump;
@@ -62,6 +63,7 @@ class RedisDumpIT {
 
     @ParameterizedTest
     @EnumSource
+    @RotatedArguments(oneIn = 2)
     void exchangesDumpsWithNewerServers(PeerServer server) throws IOException {
         Dump saved = new Dump();
         try (RedisProcess redis = RedisProcess.start(server.program(), directory);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /** Disables each {@link Variant} whose turn it is not. */
 final class VariantTurns implements ExecutionCondition {
     /** {@code bin/.report} knows this reason, and does not count such a test. */
-    private static final String REASON = "another variant runs in this rotation";
+    static final String REASON = "another variant runs in this rotation";
 
     @Override
     public ConditionEvaluationResult evaluateExecutionCondition(ExtensionContext context) {

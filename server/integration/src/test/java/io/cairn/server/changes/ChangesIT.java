@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.tool.ServerSession;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
@@ -141,6 +142,7 @@ class ChangesIT {
     /** With this policy, only a consumer causes a sync. */
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void deliversOnlySyncedWritesWithoutAQuorum(String engine) throws IOException {
         Node primary = start("--appendfsync", "no", "--engine", engine);
         Node replica = testbed.add(Program.IN_PROCESS, "--appendfsync", "no").startAsReplicaOf(primary);

@@ -14,6 +14,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.server.cli.Cairn;
 import io.cairn.server.tool.Console;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -165,6 +166,7 @@ final class CorruptionIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"0", "1"})
+    @RotatedArguments(oneIn = 2)
     void repairsAReplicaWhoseWritesACompactionHasStopped(String acks) throws IOException {
         try (RunningServer primary =
                         RunningServer.start("--min-replicas-to-ack", acks, "--min-replicas-ack-timeout", "600000");

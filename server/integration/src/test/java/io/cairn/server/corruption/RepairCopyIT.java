@@ -12,6 +12,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowStore;
 import io.cairn.server.types.Sample;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -83,6 +84,7 @@ final class RepairCopyIT {
     /** The caches are much smaller than the data, and the repair reaches the corrupt block last. */
     @ParameterizedTest
     @CsvSource({"60,2mb", "500,2mb", "500,1"})
+    @RotatedArguments(oneIn = 3)
     void keepsKeysThatOnlyACacheHas(int length, String rowCache) throws IOException {
         String[] options = options("--rocksdb-row-cache-bytes", rowCache, "--rocksdb-block-cache-bytes", "1mb");
         try (RunningServer server = RunningServer.start(options);

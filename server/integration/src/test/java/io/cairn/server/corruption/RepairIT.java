@@ -12,6 +12,7 @@ import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.engine.rows.StorageException;
 import io.cairn.server.backup.tool.ToolRun;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.RespClient;
@@ -393,6 +394,7 @@ final class RepairIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void survivesACrashAfterTheScrubHasFoundACorruptWalSegment(String engine) throws IOException {
         Path crashed = directory.resolve("crashed");
         try (RunningServer server = RunningServer.start(options("--engine", engine));

@@ -12,6 +12,7 @@ import io.cairn.engine.rows.StorageException;
 import io.cairn.engine.rows.disk.RocksRowStore;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.server.crash.PowerLoss.Sync;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.server.JavaCommand;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,6 +42,7 @@ class DividedFlushPowerLossIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void aFlushSurvivesWholeOrNotAtAll(boolean spills) throws Exception {
         Path data = path.resolve("data");
         Path syncsBefore = path.resolve("syncs-before");

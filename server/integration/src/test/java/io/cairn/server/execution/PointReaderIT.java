@@ -10,6 +10,7 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.engine.keyspace.state.StepObserver;
 import io.cairn.server.corruption.Flips;
 import io.cairn.testing.Latin1;
+import io.cairn.testing.Variant;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -113,6 +114,7 @@ final class PointReaderIT {
     }
 
     @Test
+    @Variant
     void everyKindOfCommandUsesItOnAPrimaryAndOnAReplica() throws IOException {
         try (RunningServer primary = RunningServer.start(DIRECT);
                 RunningServer replica = replicaOf(primary);
@@ -203,6 +205,7 @@ final class PointReaderIT {
     }
 
     @Test
+    @Variant
     void everyKindOfCommandUsesItInACluster() throws IOException {
         try (RunningServer node = RunningServer.clusterNode(DIRECT);
                 RespClient client = new RespClient(node.port())) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.ConfiguredGroup;
 import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.Node;
@@ -177,6 +178,7 @@ class GroupLoginsIT {
     }
 
     @Test
+    @Variant
     void replacesADeadPrimaryAfterAnElection() throws IOException {
         ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
         Node dead = group.nodes().get(0);
@@ -201,6 +203,7 @@ class GroupLoginsIT {
     }
 
     @Test
+    @Variant
     void replacesNodesAfterTheSharedPasswordHasChanged() throws IOException {
         ConfiguredGroup group = new ConfiguredGroup(testbed, Program.IN_PROCESS, new LoginSetup(true, false, true));
         Node first = group.nodes().get(0);

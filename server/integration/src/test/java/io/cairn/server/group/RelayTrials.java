@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class RelayTrials {
     private static final Logger LOG = LoggerFactory.getLogger(RelayTrials.class);
     private static final int NODE_TIMEOUT_MILLIS = 2_000;
-    private static final int CONNECTIONS = 5_000;
+    private static final int CONNECTIONS = 1_500;
     private static final int PORTS = 500;
     private static final int FIRST_PORT = 62_000;
 

@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.cluster.settings.SettingsLimits;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.ConfiguredGroup;
 import io.cairn.testing.nodes.LoginSetup;
@@ -241,6 +242,7 @@ class SharedSettingsIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @RotatedArguments(oneIn = 2)
     void anEmptiedMemberAdoptsTheChoiceOfItsGroup(boolean shares) throws Exception {
         add(Program.IN_PROCESS, Presets.NEVER_MILLIS, shares ? new String[0] : NOT_SHARING);
         Node primary = create();

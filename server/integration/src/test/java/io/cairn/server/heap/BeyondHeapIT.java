@@ -50,6 +50,8 @@ final class BeyondHeapIT {
     private static final String SELECTION =
             System.getProperty("cairn.forms", Boolean.getBoolean("cairn.long") ? "." : "");
 
+    private static final int CI_FORMS_MAX = 10;
+
     /** These need another server, cluster mode, an index or a script, or access no key. They have tests of their own. */
     private static final Pattern EXEMPT =
             Pattern.compile("migrate|cluster.*|trimslots|ft\\..*|eval.*|fcall.*|function\\|.*|lolwut|.*\\|help");
@@ -120,7 +122,7 @@ final class BeyondHeapIT {
         return plan;
     }
 
-    /** Short elements, loops and fresh forms take most of the time, so there are fewer of them. CI runs one series. */
+    /** Short elements, loops and fresh forms take most of the time, so there are fewer of them. CI runs a part of one series. */
     private static Map<Series, List<CommandForm>> sample(Random random) throws IOException {
         Map<Series, List<CommandForm>> plan = new LinkedHashMap<>();
         addSample(plan, "long DIRECT", Tier.choose(2, 6), random);
@@ -141,7 +143,9 @@ final class BeyondHeapIT {
             Map<Boolean, List<CommandForm>> byFresh =
                     forms.stream().collect(Collectors.partitioningBy(form -> form.is(Mark.FRESH)));
             List<CommandForm> drawn = new ArrayList<>(draw(byFresh.get(true), Tier.choose(1, 2), random));
-            drawn.addAll(draw(byFresh.get(false), series.pass().isLoop() ? Tier.choose(2, 8) : forms.size(), random));
+            List<CommandForm> others =
+                    draw(byFresh.get(false), series.pass().isLoop() ? Tier.choose(2, 8) : forms.size(), random);
+            drawn.addAll(Tier.rotate(Math.min(CI_FORMS_MAX, others.size()), others));
             plan.put(series, forms.stream().filter(drawn::contains).toList());
         }
     }

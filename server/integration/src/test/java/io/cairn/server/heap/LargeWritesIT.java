@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.state.Step;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.FaultyDisk;
@@ -73,6 +75,7 @@ class LargeWritesIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rdb", "files"})
+    @RotatedArguments(oneIn = 2)
     void otherKeysAndSnapshotsDoNotWaitAndSeeNothingOfIt(String format) throws Exception {
         Node primary = filled(limited());
         CountDownLatch spilled = new CountDownLatch(1);
@@ -195,6 +198,7 @@ class LargeWritesIT {
     }
 
     @Test
+    @Variant
     void aGroupAcceptsItWhileItsFormerPrimaryIsAbsent() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, "--group-enabled", "yes");
         StandaloneGroup group = StandaloneGroup.create(nodes.start());
@@ -275,6 +279,7 @@ class LargeWritesIT {
     }
 
     @Test
+    @Variant
     void aRestartedPrimaryAcceptsItAndTheFirstJsonWriteWhileAMemberIsAbsent() throws Exception {
         NodeGroup nodes = testbed.add(3, Program.IN_PROCESS, Presets.patient(1));
         Node primary = nodes.get(0).start();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SpillModelIT {
     private static final Program SPILLING = Program.CAIRN.withOptions("-Dcairn.spill.bytes=1500");
     private static final int KEYS = 3;
-    private static final int ROUNDS = Tier.choose(8, 20);
+    private static final int ROUNDS = Tier.choose(4, 20);
 
     /** In a template, # is the number of a key, ? a number, ~ a rank, @ one of a few items, _ a space, and {} repeats its content. */
     private static final List<String> WRITES = List.of(

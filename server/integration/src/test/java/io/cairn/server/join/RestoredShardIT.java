@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.SlotRanges;
 import io.cairn.engine.keyspace.KeySlot;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -368,6 +369,7 @@ class RestoredShardIT {
 
     /** The Sentinels may still name the new node as the primary, and it must not start with outdated data then. */
     @Test
+    @Variant
     void doesNotSeedFromAMemberThatHasWonNoElection() throws IOException {
         NodeGroup group = testbed.add(3, IN_PROCESS, "--min-replicas-to-ack", "1");
         Node primary = group.get(0).start("--repl-diskless-sync-delay", "0");
@@ -387,6 +389,7 @@ class RestoredShardIT {
     }
 
     @Test
+    @Variant
     void doesNotSeedNextToAGroupWithoutKeys() throws IOException {
         Node peer = testbed.add(IN_PROCESS, "--min-replicas-to-ack", "1").start();
         testbed.add(IN_PROCESS).startAsReplicaOf(peer);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.differential.Peer;
+import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Relay;
 import io.cairn.testing.server.FixedCluster;
 import io.cairn.testing.server.RawClient;
@@ -297,7 +298,8 @@ final class LargeMoveIT {
                 RawClient wire = one.connect();
                 RawClient there = other.connect();
                 RawClient observer = other.connect()) {
-            for (String key : WRITES.keySet()) {
+            List<String> keys = Tier.rotate(5, WRITES.keySet().stream().sorted().toList());
+            for (String key : keys) {
                 StringBuilder many = new StringBuilder();
                 for (int i = 0; i < ELEMENTS; i++) {
                     String[] words = first(key, i);
@@ -310,9 +312,8 @@ final class LargeMoveIT {
             }
             cluster.migrate(SLOT, OTHER_ID); // clients are sent on that ask for a key that has left
             int moved = 0;
-            for (Map.Entry<String, IntFunction<String[]>> each : WRITES.entrySet()) {
-                String key = each.getKey();
-                Writer writer = new Writer(one.port(), key, each.getValue());
+            for (String key : keys) {
+                Writer writer = new Writer(one.port(), key, WRITES.get(key));
                 writer.start();
                 while (writer.written < 10 && writer.isAlive()) {
                     Thread.onSpinWait();

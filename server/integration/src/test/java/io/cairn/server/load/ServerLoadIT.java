@@ -22,6 +22,7 @@ import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbHeader;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.snapshot.rdb.RdbWriteOptions;
+import io.cairn.testing.Variant;
 import io.cairn.testing.dataset.RandomDump;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -188,6 +189,7 @@ final class ServerLoadIT {
     }
 
     @Test
+    @Variant
     void keepsTheConsumersAndDeletedPendingEntriesOfALargeStream() throws IOException {
         Node source = server();
         try (RespClient client = source.connect()) {
@@ -218,6 +220,7 @@ final class ServerLoadIT {
 
     /** Its pending entries alone exceed the size of one request. */
     @Test
+    @Variant
     void keepsTheDeletedEntriesOfAVeryLongPendingList() throws IOException {
         Node source = server();
         source.text("EVAL", "for i = 1, 20000 do redis.call('XADD', KEYS[1], i .. '-1', 'f', i) end return 1", 1, "s");

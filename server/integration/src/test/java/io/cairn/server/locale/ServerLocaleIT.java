@@ -9,6 +9,7 @@ import static org.junit.jupiter.params.provider.Arguments.arguments;
 import io.cairn.server.Main;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Processes;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.FaultyDisk;
 import io.cairn.testing.nodes.FaultyDisk.Call;
@@ -80,6 +81,7 @@ final class ServerLocaleIT {
 
     @ParameterizedTest(name = "{0}, embedded: {1}")
     @MethodSource("servers")
+    @RotatedArguments(oneIn = 2)
     void startsAndRecognizesDiskFaults(SystemLocale locale, boolean isEmbedded) throws Exception {
         disk.refuseDirectIo();
         try (RespClient client = new RespClient(start(locale, isEmbedded))) {

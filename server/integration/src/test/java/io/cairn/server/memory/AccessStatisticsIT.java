@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.TestClock;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.RedisProcess;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.DiskCache;
@@ -40,6 +41,7 @@ final class AccessStatisticsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"allkeys-lru", "volatile-lru", "allkeys-lfu"})
+    @RotatedArguments(oneIn = 3)
     void hotKeysSurviveAFullResyncAndAPromotion(String policy) throws IOException {
         TestClock clock = TestClock.running();
         try (RunningServer primary = RunningServer.start(clock, options("rocksdb", policy));
@@ -65,6 +67,7 @@ final class AccessStatisticsIT {
 
     @ParameterizedTest
     @CsvSource({"rocksdb, allkeys-lru", "rocksdb, allkeys-lfu", "memory, allkeys-lru", "memory, allkeys-lfu"})
+    @RotatedArguments(oneIn = 2)
     void theStatisticsReachRedisAndComeBack(String engine, String policy) throws IOException {
         boolean isLfu = policy.endsWith("lfu");
         String statistic = isLfu ? "FREQ" : "IDLETIME";

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -172,6 +173,7 @@ final class MaxDiskSizeIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"noeviction", "allkeys-lru"})
+    @RotatedArguments(oneIn = 2)
     void aReplacedCollectionNoLongerCounts(String policy) throws IOException {
         try (RunningServer server = RunningServer.start(directives(policy));
                 DiskCache cache = new DiskCache(server.port())) {

@@ -2,6 +2,7 @@ package io.cairn.server.mistakes;
 
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Testbed;
 import java.io.IOException;
 import java.util.Random;
@@ -25,11 +26,13 @@ class OperatorMistakesIT {
     }
 
     @Seeded(runs = 3, longRuns = 50)
+    @Variant
     void onAStandaloneGroup(long seed) throws IOException {
         run(Topology.GROUP, seed);
     }
 
     @Seeded(runs = 3, longRuns = 50)
+    @Variant
     void onACluster(long seed) throws IOException {
         run(Topology.CLUSTER, seed);
     }

@@ -15,6 +15,7 @@ import io.cairn.engine.rows.WouldBlockException;
 import io.cairn.engine.types.spi.ValueCommands;
 import io.cairn.platform.Switch;
 import io.cairn.server.crash.DirectoryHealth;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
@@ -164,6 +165,7 @@ final class PurgeIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void erasesEveryKindOfDeletionOnAPrimaryAndItsReplica(String engine) throws IOException {
         Node primary =
                 node("--engine", engine, "--slowlog-log-slower-than", "0").start();
@@ -391,6 +393,7 @@ final class PurgeIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void endsEarlierPositionsOfTheFeedAndReachesTheArchive(boolean isEncrypted) throws IOException {
         Path archive = testbed.directory().resolve("archive");
         Path key = testbed.directory().resolve("archive.key");

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.cairn.engine.TestClock;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -67,6 +68,7 @@ final class WalExpiryIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void theWalExpiresAfterAWeekUnlessAllOfItIsRetained(String engine) throws IOException {
         try (RunningServer server = start("--engine", engine);
                 RespClient client = new RespClient(server.port())) {
@@ -151,6 +153,7 @@ final class WalExpiryIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void bgrewriteaofDeletesAWalThatHasHadNoReader(String engine) throws IOException {
         Node node = node("--engine", engine).start();
         try (RespClient client = node.connect()) {

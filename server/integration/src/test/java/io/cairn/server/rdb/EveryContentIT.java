@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.google.gson.JsonObject;
 import io.cairn.engine.entry.ValueType;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
@@ -53,6 +54,7 @@ final class EveryContentIT {
 
     @ParameterizedTest
     @MethodSource("peers")
+    @RotatedArguments(oneIn = 2)
     void fromAPeer(PeerServer peer) throws IOException {
         throughEveryTool(testbed.add(Program.peer(peer)).start(), peer);
     }

@@ -9,6 +9,8 @@ import io.cairn.engine.directory.DataDirectory;
 import io.cairn.engine.directory.DataSetId;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
+import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -260,6 +262,7 @@ class EmptiedPrimaryIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void refusesAnEmptySnapshotOfRedisWithoutAskingForAnother(boolean isValkey) throws IOException {
         Node redis = redis(isValkey ? PeerServer.VALKEY_9_1 : PeerServer.REDIS_8_6);
         Node replica = attach(cairn(), redis);
@@ -354,6 +357,7 @@ class EmptiedPrimaryIT {
     }
 
     @Test
+    @Variant
     void sentinelDoesNotMakeTheLastCopyFollowTheSuccessorOfARefusedPrimary() throws IOException {
         Node primary = cairn();
         Node keeper = attach(cairn(), primary);
@@ -378,6 +382,7 @@ class EmptiedPrimaryIT {
 
     /** Sentinel takes a replica that an operator has promoted for a misconfigured one, and converts it back. */
     @Test
+    @Variant
     void sentinelDoesNotEmptyTheLastCopyAfterItsPromotion() throws IOException {
         Node primary = cairn();
         Node keeper = attach(cairn(), primary);
@@ -393,6 +398,7 @@ class EmptiedPrimaryIT {
     }
 
     @Test
+    @Variant
     void electionDoesNotMakeTheLastCopyFollowTheSuccessorOfARefusedPrimary() throws IOException {
         NodeGroup nodes = testbed.startClusterNodes(3);
         Cluster.create(nodes, 1);

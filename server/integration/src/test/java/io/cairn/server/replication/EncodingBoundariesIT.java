@@ -3,6 +3,7 @@ package io.cairn.server.replication;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.testing.Latin1;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.PeerServer;
@@ -42,6 +43,7 @@ final class EncodingBoundariesIT {
 
     @ParameterizedTest
     @MethodSource("peers")
+    @RotatedArguments(oneIn = 3)
     void valuesArriveUnchangedInBothDirections(PeerServer server) throws IOException {
         try (RedisProcess process = RedisProcess.start(server.program(), path);
                 RespClient peer = process.client();

@@ -11,6 +11,7 @@ import io.cairn.server.CapturedLog;
 import io.cairn.server.corruption.Flips;
 import io.cairn.server.crash.DirectoryHealth;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
@@ -205,6 +206,7 @@ class FileResyncIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void resumesAfterALostConnectionOrARestart(boolean restarts) throws IOException {
         Node primary = filled(node().start());
         Node replica = node();

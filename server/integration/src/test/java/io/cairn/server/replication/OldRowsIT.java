@@ -18,6 +18,7 @@ import io.cairn.engine.rows.RowBatch;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.server.crash.CrashedState;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.PreviousRelease;
@@ -239,6 +240,7 @@ final class OldRowsIT {
     /** The replica's keys have another value of the same length, another expiry time, or are missing. */
     @ParameterizedTest
     @CsvSource({"b, -1", "a, 9000000000000", ", -1"})
+    @RotatedArguments(oneIn = 3)
     void aReplicaWithOtherDataKeepsItAndRemembersTheContradiction(String letter, long expireAtMillis)
             throws IOException {
         int keys = 200;
@@ -315,6 +317,7 @@ final class OldRowsIT {
         "SETRANGE K 500 x, 0, 1000",
         "SETRANGE K 90000 x, 0, 1000"
     })
+    @RotatedArguments(oneIn = 3)
     void aReplicaWithOtherShortStringsReportsItAndStaysConsistent(String change, int from, int to) throws IOException {
         Node primary = primaryWithCounters();
         Node replica = replicaOf(primary);
@@ -336,6 +339,7 @@ final class OldRowsIT {
         "SETRANGE K 90000 x, no key refers to",
         "DEL K;XADD K 1-1 f v;PEXPIREAT K 8000000000000, no key refers to"
     })
+    @RotatedArguments(oneIn = 3)
     void aKeyThatEscapesTheSampleGetsThePrimarysValueAndWhatItLeavesIsReported(String changes, String finding)
             throws IOException {
         Node primary = primaryWithCounters();
@@ -383,6 +387,7 @@ final class OldRowsIT {
         "SETRANGE K 500 x, APPEND K more, PERSIST K, GET K",
         "HSET K f V, HSET K g VVVVVVVVVV, HSET K f 1, HGET K g"
     })
+    @RotatedArguments(oneIn = 2)
     void longValuesAndCollectionsKeepTheirOwnHeads(String create, String change, String update, String read)
             throws IOException {
         Node primary = node().start();

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.differential.Peer;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Presets;
 import io.cairn.testing.nodes.Testbed;
@@ -241,6 +242,7 @@ class QuorumIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void overrideKeepsTheDataOfConnectedMembers(boolean lowersN) throws Exception {
         Node primary = node(1).start();
         Node connected = node(1).startAsReplicaOf(primary);
@@ -452,6 +454,7 @@ class QuorumIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"former", "new"})
+    @RotatedArguments(oneIn = 2)
     void groupWithWritesStopsUntilTheOperatorChooses(String kept) throws Exception {
         Node primary = node(1);
         List<Node> former = List.of(node(1), node(1));

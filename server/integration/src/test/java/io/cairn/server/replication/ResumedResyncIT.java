@@ -13,6 +13,7 @@ import io.cairn.snapshot.chunk.ChunkPosition;
 import io.cairn.snapshot.digest.DumpDiff;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Relay;
@@ -334,6 +335,7 @@ class ResumedResyncIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void resumesAfterTheLinkIsCut(boolean isSecure) throws Exception {
         try (Replica replica = new Replica(primary.port(), isSecure, false)) {
             interrupt(

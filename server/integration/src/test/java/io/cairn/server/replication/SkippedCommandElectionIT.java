@@ -2,6 +2,7 @@ package io.cairn.server.replication;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -35,6 +36,7 @@ class SkippedCommandElectionIT {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
+    @RotatedArguments(oneIn = 2)
     void theIntactReplicaTakesOver(boolean handsOver) throws IOException {
         String[] directives = Presets.cluster(Presets.NEVER_MILLIS, "--cluster-replica-validity-factor", "0");
         NodeGroup nodes = testbed.add(5, Program.IN_PROCESS, directives).start();

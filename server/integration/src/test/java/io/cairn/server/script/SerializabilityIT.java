@@ -8,6 +8,7 @@ import io.cairn.engine.types.WouldBlockStore;
 import io.cairn.platform.threads.PeriodicTask;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
+import io.cairn.testing.Variant;
 import io.cairn.testing.server.RawClient;
 import io.cairn.testing.server.RunningServer;
 import io.cairn.testing.server.SlowReads;
@@ -79,6 +80,7 @@ final class SerializabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
+    @Variant
     void whenCommandsAreRetried(long seed) throws Exception {
         try (RunningServer server = RunningServer.inMemory("--io-threads", "4")) {
             WouldBlockStore.install(server.context(), new Random(seed), 20);
@@ -87,6 +89,7 @@ final class SerializabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
+    @Variant
     void withSlowReads(long seed) throws Exception {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer server = slow.start("--io-threads", "4")) {
@@ -104,6 +107,7 @@ final class SerializabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
+    @Variant
     void onAClusterNode(long seed) throws Exception {
         try (RunningServer server = RunningServer.clusterNode("--io-threads", "4");
                 RawClient wire = server.connect()) {

@@ -5,6 +5,7 @@ import static io.cairn.testing.tls.OpenSslFiles.LEAF;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -197,6 +198,7 @@ class CertificateMatrixIT {
             false | keyUsage=digitalSignature                         | /CN=a             | keyUsage=digitalSignature
             false | 1.2.3.4=critical,DER:05:00                        | /CN=a             | keyUsage=digitalSignature
             """)
+    @RotatedArguments(oneIn = 3)
     void appliesTheConstraintsOfEveryCa(boolean isAccepted, String constraint, String subject, String extension)
             throws Exception {
         files.certificate("limited", null, CA + constraint);
@@ -333,6 +335,7 @@ class CertificateMatrixIT {
         "rsa, ECDHE-RSA-AES256-SHA384, ALL, true",
         "rsa, ECDHE-RSA-AES256-SHA384, ECDHE-RSA-AES128-GCM-SHA256, false"
     })
+    @RotatedArguments(oneIn = 3)
     void negotiatesCipherSuites(String certificate, String ciphers, String offered, boolean isServed) throws Exception {
         serve(certificate, certificate, "root", "tls-ciphers", ciphers);
         assertServed(isServed, as("client") + "-tls1_2 -cipher " + offered);

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.server.CapturedLog;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
@@ -77,6 +78,7 @@ class SecurePeersIT {
 
     @ParameterizedTest
     @EnumSource
+    @RotatedArguments(oneIn = 2)
     void feedsARealReplicaAndFollowsARealPrimary(PeerServer peer) throws Exception {
         int ownPort = FreePort.find();
         int realPort = FreePort.find();

@@ -9,6 +9,7 @@ import io.cairn.engine.entry.ValueType;
 import io.cairn.engine.keyspace.KeySlot;
 import io.cairn.server.replication.CapabilityFilter;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Testbed;
@@ -120,6 +121,7 @@ class DataTypeContractIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void isCopiedRenamedDumpedAndRestored(String engine) throws IOException {
         try (RunningServer server = RunningServer.start("--engine", engine);
                 RespClient client = new RespClient(server.port())) {
@@ -147,6 +149,7 @@ class DataTypeContractIT {
 
     @ParameterizedTest
     @CsvSource({"rocksdb, expired_keys", "memory, expired_keys", "rocksdb, evicted_keys", "memory, evicted_keys"})
+    @RotatedArguments(oneIn = 2)
     void expiresAndIsEvicted(String engine, String counter) throws IOException {
         TestClock clock = TestClock.running();
         try (RunningServer server = RunningServer.start(clock, "--engine", engine);
@@ -200,6 +203,7 @@ class DataTypeContractIT {
     /** Without the capability {@code snapshot-chunks}, the primary sends a plain RDB. */
     @ParameterizedTest
     @CsvSource({"rocksdb, memory, none-of-them", "memory, rocksdb, none-of-them", "rocksdb, rocksdb, snapshot-chunks"})
+    @RotatedArguments(oneIn = 3)
     void reachesAReplica(String from, String to, String hiddenCapability) throws IOException {
         try (RunningServer primary = RunningServer.start("--engine", from);
                 RunningServer replica = RunningServer.start("--engine", to);

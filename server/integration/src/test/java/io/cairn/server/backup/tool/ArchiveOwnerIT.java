@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.engine.TestClock;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
@@ -135,6 +136,7 @@ final class ArchiveOwnerIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"--archive-dir", "--archive-command"})
+    @RotatedArguments(oneIn = 2)
     void aCopyOfAnIdleOwnerIsRefused(String directive) throws IOException {
         String destination = directive.equals("--archive-dir") ? archive.toString() : copyingTo(archive);
         try (Node live = new Node("live", directive, destination)) {

@@ -22,6 +22,7 @@ import io.cairn.server.types.Sample;
 import io.cairn.snapshot.RdbFile;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.CommandRun;
 import io.cairn.testing.server.RunningServer;
@@ -112,6 +113,7 @@ class LiveExportIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void copiesEveryTypeToAServerAndToBothKindsOfFiles(String engine) throws IOException {
         try (RunningServer source =
                         RunningServer.start("--engine", engine, "--wal", engine.equals("memory") ? "no" : "yes");

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.resp.RequestEncoder;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.RespClient;
 import io.cairn.testing.server.RunningServer;
@@ -138,6 +139,7 @@ final class ReplicaFromBackupIT {
     /** The stream selects a database only when that changes, so the replica must know the one that is selected. */
     @ParameterizedTest
     @CsvSource({"rocksdb, rocksdb, false", "rocksdb, memory, true", "memory, rocksdb, true", "memory, memory, false"})
+    @RotatedArguments(oneIn = 2)
     void continuesWithAPartialResync(String from, String to, boolean endsWithBase) throws IOException {
         Node primary = primary("--engine", from);
         primary.run("SELECT", 3);

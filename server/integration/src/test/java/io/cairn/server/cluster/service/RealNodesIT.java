@@ -7,6 +7,7 @@ import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.NodeFlag;
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
 import io.cairn.testing.peer.RedisProcess;
@@ -184,6 +185,7 @@ class RealNodesIT {
     /** In place of their addresses they announce a name, as some charts have them do. */
     @ParameterizedTest
     @EnumSource(names = {"INSTALLED", "VALKEY_9_1"})
+    @RotatedArguments(oneIn = 2)
     void realNodesAreReachedByTheirNames(PeerServer program) throws IOException, InterruptedException {
         String[] announced = {"--cluster-announce-ip", "localhost"};
         List<Real> nodes = List.of(real(program, announced), real(program, announced), real(program, announced));

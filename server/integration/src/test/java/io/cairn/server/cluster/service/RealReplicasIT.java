@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.cairn.server.cluster.ClusterControl;
 import io.cairn.server.cluster.ClusterNode;
 import io.cairn.server.cluster.Topology;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Tier;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.peer.PeerServer;
@@ -69,6 +70,7 @@ class RealReplicasIT {
     @EnumSource(
             value = PeerServer.class,
             names = {"INSTALLED", "REDIS_8_6", "VALKEY_9_1"})
+    @RotatedArguments(oneIn = 3)
     void slotThatMigratesBackHasNoOldKeys(PeerServer program) throws IOException, InterruptedException {
         String busPort = Integer.toString(FreePort.find());
         String[] settings = {"--cluster-enabled", "yes", "--cluster-port", busPort, "--cluster-node-timeout", "600000"};

@@ -3,6 +3,7 @@ package io.cairn.server.cluster.service;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -36,6 +37,7 @@ class SeizedSlotsIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"rocksdb", "memory"})
+    @RotatedArguments(oneIn = 2)
     void aTakeoverLeavesACopyAndAProblem(String engine) throws IOException {
         Cluster cluster = create(engine);
         Node loser = cluster.node(0);

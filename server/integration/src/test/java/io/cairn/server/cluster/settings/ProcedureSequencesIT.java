@@ -2,6 +2,7 @@ package io.cairn.server.cluster.settings;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.nodes.LoginSetup;
 import io.cairn.testing.nodes.PreviousRelease;
@@ -40,6 +41,7 @@ class ProcedureSequencesIT {
     }
 
     @Seeded(runs = 80, longRuns = 2000)
+    @RotatedArguments(oneIn = 2)
     void inTheSimulation(long seed) throws IOException {
         Random random = new Random(seed);
         try (SimulatedGroup group = new SimulatedGroup()) {

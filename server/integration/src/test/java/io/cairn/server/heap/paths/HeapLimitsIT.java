@@ -3,6 +3,7 @@ package io.cairn.server.heap.paths;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
@@ -75,6 +76,7 @@ final class HeapLimitsIT {
 
     @ParameterizedTest
     @CsvSource({"SET_MEMBERS, REPLICATION_STREAM", "HASH_VALUE, RDB_FILE", "LIST_ITEM, AOF_FILE"})
+    @RotatedArguments(oneIn = 3)
     void aValueJustBeyondTheLimitIsRefused(SampleValue value, WayIn way) throws IOException {
         try (Trial trial = new Trial(testbed, LAUNCHED, value, (value.hasManyElements() ? 60 : 40) << 20)) {
             assertFalse(way.write(trial, trial.add()));

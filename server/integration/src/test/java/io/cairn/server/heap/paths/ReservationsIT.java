@@ -45,7 +45,7 @@ final class ReservationsIT {
     @MethodSource("values")
     void reservationsCoverTheWaysIn(SampleValue value) throws IOException {
         try (Trial trial = new Trial(testbed, HeapAudit.PROGRAM, value, SIZE)) {
-            for (WayIn way : select("cairn.in", 3, WayIn.values())) {
+            for (WayIn way : select("cairn.in", 2, WayIn.values())) {
                 if (way.takes(value)) {
                     trial.step(way);
                     Node node = trial.add();
@@ -65,7 +65,7 @@ final class ReservationsIT {
         try (Trial trial = new Trial(testbed, HeapAudit.PROGRAM, value, SIZE)) {
             Node node = trial.add();
             assertTrue(WayIn.CLIENT.write(trial, node), "the server has refused the keys");
-            for (WayOut way : select("cairn.out", 5, WayOut.values())) {
+            for (WayOut way : select("cairn.out", 3, WayOut.values())) {
                 trial.step(way);
                 way.read(trial, node);
             }

@@ -13,6 +13,7 @@ import io.cairn.engine.rows.Family;
 import io.cairn.engine.types.IndexDefinitions;
 import io.cairn.platform.files.LocalFiles;
 import io.cairn.testing.LiveDirectory;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.Program;
 import io.cairn.testing.nodes.Testbed;
@@ -82,6 +83,7 @@ final class IndexRecoveryIT {
 
     @ParameterizedTest
     @ValueSource(strings = {"yes", "no"})
+    @RotatedArguments(oneIn = 2)
     void survivesARestartOfTheMemoryEngine(String wal) throws IOException {
         Node node = add(Program.IN_PROCESS, "--engine", "memory", "--wal", wal);
         Docs docs = new Docs(node.start()).write(0, 10, "red").create().awaitIndexed();
@@ -119,6 +121,7 @@ final class IndexRecoveryIT {
     /** Lucene verifies a commit file when it opens it, but a segment only on request. */
     @ParameterizedTest
     @ValueSource(strings = {"segments_", ".cfs"})
+    @RotatedArguments(oneIn = 2)
     void isRebuiltIfAFileIsCorrupt(String name) throws IOException {
         Node node = add(Program.IN_PROCESS).start();
         Docs docs = new Docs(node).write(0, 500, "red").create().awaitIndexed();

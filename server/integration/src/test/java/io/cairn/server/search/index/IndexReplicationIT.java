@@ -4,6 +4,7 @@ import static io.cairn.server.search.index.Docs.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.cairn.server.replication.CapabilityFilter;
+import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Cluster;
 import io.cairn.testing.nodes.Node;
 import io.cairn.testing.nodes.NodeGroup;
@@ -33,6 +34,7 @@ final class IndexReplicationIT {
     /** Without the capability {@code snapshot-chunks}, the primary sends a plain RDB. */
     @ParameterizedTest
     @ValueSource(strings = {"none-of-them", "snapshot-chunks"})
+    @RotatedArguments(oneIn = 2)
     void aFullResyncReplacesTheContentsAndTheStreamUpdatesThem(String hiddenCapability) throws IOException {
         Docs primary = new Docs(start()).write(0, 10, "red").create();
         Docs replica = new Docs(start()).write(0, 20, "green").create().awaitIndexed();
