@@ -95,11 +95,11 @@
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
     <!--
       The options of test JVMs and their child JVMs. They are short-lived and share few cores, so the optimizing compiler
-      costs more than it gains, and so does compiling the code that runs only during a start. An event loop that polls
-      before it sleeps loses a time slice per request. Tests with the tag "production" get the options of the launcher
-      instead.
+      costs more than it gains. Lower compile thresholds waste time on the code that runs only during a start, and higher
+      ones waste it in the interpreter. An event loop that polls before it sleeps loses a time slice per request. Tests with
+      the tag "production" get the options of the launcher instead.
     -->
-    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=8 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
+    <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=2 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
     <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -XX:CompileCommand=quiet -XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/jdk.internal.module=ALL-UNNAMED ${cairn.test.access}</cairn.test.jit.production>
     <cairn.test.options>${cairn.test.access} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</cairn.test.options>
     <!-- JUnit tag expressions that select the unit and the integration tests. -->
