@@ -50,7 +50,7 @@ final class Recovery {
     private final Directory directory;
     private final WalState state;
     private final boolean sameBoot;
-    private final List<String> names;
+    private final SortedSet<String> names;
     private final List<SegmentScan> kept = new ArrayList<>();
     private final List<SegmentScan> discarded = new ArrayList<>();
     private long start;
@@ -62,7 +62,7 @@ final class Recovery {
         this.directory = directory;
         this.state = state;
         this.sameBoot = state.bootId().equals(bootId);
-        this.names = directory.list().stream().sorted().toList(); // so that deletions leave no gap
+        this.names = new TreeSet<>(directory.list()); // so that deletions leave no gap
         this.start = start;
         this.end = start;
         this.proven = state.durable();
@@ -75,20 +75,20 @@ final class Recovery {
      */
     static Recovery examine(Directory directory, WalState state, String bootId, long neededFrom) throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
-        recovery.examine(neededFrom, false);
+        recovery.examine(neededFrom, state.start());
         return recovery;
     }
 
     /**
-     * Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. Unless a reboot may
-     * have torn them, the records before {@code neededFrom} are left to {@link SegmentChecks}.
+     * Like {@link #examine}, but starts the WAL after any corrupt segment that holds no needed data. The records before
+     * {@code neededFrom} are left to {@link SegmentChecks}, unless a power failure may have torn them.
      */
     static Recovery examineNeeded(Directory directory, WalState state, String bootId, long neededFrom)
             throws IOException {
         Recovery recovery = new Recovery(directory, state, bootId, state.start());
         while (true) {
             try {
-                recovery.examine(neededFrom, recovery.sameBoot || recovery.closedCleanly());
+                recovery.examine(neededFrom, recovery.sameBoot ? neededFrom : Math.min(neededFrom, state.durable()));
                 return recovery;
             } catch (CorruptWalException e) {
                 long after = recovery.positionAfter(e.file());
@@ -101,11 +101,11 @@ final class Recovery {
         }
     }
 
-    private void examine(long neededFrom, boolean skipsUnneeded) throws IOException {
+    private void examine(long neededFrom, long skippedTo) throws IOException {
         if (state.status() == WalState.Status.CREATING) {
             examineUnfinishedCreation();
         } else {
-            examineChain(neededFrom, skipsUnneeded ? neededFrom : start);
+            examineChain(neededFrom, skippedTo);
         }
     }
 
@@ -351,7 +351,7 @@ final class Recovery {
         }
     }
 
-    private static SortedSet<Long> bases(List<String> names) {
+    private static SortedSet<Long> bases(SortedSet<String> names) {
         SortedSet<Long> bases = new TreeSet<>();
         for (String name : names) {
             long base = SideFormat.baseOf(name);

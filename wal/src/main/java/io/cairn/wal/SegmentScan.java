@@ -4,7 +4,7 @@ import io.cairn.platform.files.Directory;
 import io.cairn.platform.files.OpenFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.List;
+import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,7 +76,7 @@ record SegmentScan(
     }
 
     /** @param skippedTo the records of an unsealed segment that end before this position are not read */
-    static SegmentScan of(Directory directory, List<String> names, long base, long skippedTo) throws IOException {
+    static SegmentScan of(Directory directory, Collection<String> names, long base, long skippedTo) throws IOException {
         String log = SideFormat.logName(base);
         String side = SideFormat.sideName(base);
         if (!names.contains(side)) {
