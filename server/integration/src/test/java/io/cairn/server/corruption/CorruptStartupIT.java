@@ -127,7 +127,7 @@ class CorruptStartupIT {
         refuses("missing segment", name, () -> Files.delete(sealed));
         List<Path> segments = files("wal", ".log");
         Path last = segments.get(segments.size() - 1);
-        refuses("bit in the open segment", last.getFileName().toString(), () -> flip(last, 10));
+        refuses("bit in the last record", last.getFileName().toString(), () -> flip(last, -10));
     }
 
     /** Somebody deletes old files called *.log. */
@@ -155,6 +155,32 @@ class CorruptStartupIT {
             assertTrue(id.find(), info);
             assertTrue(psync(server, id.group(1), first).contains("CONTINUE"));
             assertTrue(psync(server, id.group(1), first - 1).contains("FULLRESYNC"));
+        }
+    }
+
+    /** The start does not read the records that the row store already has. */
+    @Test
+    void sendsNoCorruptRecordThatTheStartHasSkipped() throws Exception {
+        try (Node server = start();
+                RespClient client = server.connect()) {
+            client.succeed("SET", "a", "1");
+            client.succeed("SET", "b", "2");
+            client.send("SHUTDOWN");
+            client.flush();
+            assertEquals(0, server.awaitExit(), server.log());
+        }
+        Path last = files("wal", ".log").getLast();
+        long first = Long.parseLong(last.getFileName().toString().replace(".log", "")) + 1;
+        flip(last, 10);
+        try (Node server = start();
+                RespClient client = server.connect();
+                RawClient replica = new RawClient(server.port())) {
+            assertEquals(402L, client.succeed("DBSIZE"), server.log());
+            String info = new String((byte[]) client.succeed("INFO", "replication"), StandardCharsets.US_ASCII);
+            String id = Await.field(info, "master_replid2");
+            assertTrue(replica.psync(id, first).contains("CONTINUE"), server.log());
+            assertEquals("", replica.readAll());
+            assertTrue(psync(server, id, first).contains("FULLRESYNC"));
         }
     }
 
