@@ -67,10 +67,10 @@ final class CdsTrainingRun {
     private static final String ROW_CACHE = "1mb";
 
     /** These keys exceed the row cache. */
-    private static final int KEYS = 500;
+    private static final int KEYS = 400;
 
     /** The writes to these keys are a backlog that the applier thread gets, rather than the link. */
-    private static final int MISSED_KEYS = 200;
+    private static final int MISSED_KEYS = 110;
 
     /** The replies for these keys fit into the buffers of the socket. */
     private static final int KEYS_PER_PIPELINE = 25;
@@ -92,15 +92,15 @@ final class CdsTrainingRun {
         crash(primaryData, replicaData);
 
         Server primary = Main.start(configuration(primaryData));
-        send(primary, READS, KEYS_PER_PIPELINE);
-        send(primary, WRITES, MISSED_KEYS);
+        send(primary, READS, 0, KEYS_PER_PIPELINE);
+        send(primary, WRITES, 0, MISSED_KEYS);
         try (Server replica = startReplica(primary, replicaData)) {
             awaitPointReader(primary);
-            send(primary, READS, KEYS);
+            send(primary, READS, KEYS - 2 * KEYS_PER_PIPELINE, KEYS);
             awaitPointReader(replica);
-            send(primary, WRITES, KEYS_PER_PIPELINE);
+            send(primary, WRITES, KEYS - KEYS_PER_PIPELINE, KEYS);
             awaitReplica(primary);
-            send(replica, READS, KEYS_PER_PIPELINE);
+            send(replica, READS, MISSED_KEYS, MISSED_KEYS + KEYS_PER_PIPELINE);
         }
         send(primary, String.format(Locale.ROOT, """
                 PING
@@ -115,12 +115,12 @@ final class CdsTrainingRun {
     private static void crash(Path primaryData, Path replicaData) throws IOException, InterruptedException {
         List<CrashImage> images;
         try (Server primary = Server.start(configuration(primaryData), (save, force) -> {})) {
-            send(primary, LOAD, KEYS);
-            send(primary, WRITES, KEYS_PER_PIPELINE);
+            send(primary, LOAD, 0, KEYS);
+            send(primary, WRITES, 0, KEYS_PER_PIPELINE);
             primary.engine().keepRows();
             try (Server _ = startReplica(primary, replicaData)) {
                 for (int frame = 0; frame < 2; frame++) {
-                    send(primary, WRITES, 2);
+                    send(primary, WRITES, 0, 2);
                     awaitReplica(primary);
                     Thread.sleep(JOURNAL_MILLIS);
                 }
@@ -162,10 +162,10 @@ final class CdsTrainingRun {
         return configuration;
     }
 
-    /** Sends the commands for each of a number of keys, as arrays like those of a client library. */
-    private static void send(Server server, String commands, int keys) throws IOException {
+    /** Sends the commands for each key of a range, as arrays like those of a client library. */
+    private static void send(Server server, String commands, int from, int to) throws IOException {
         StringBuilder pipeline = new StringBuilder();
-        for (int key = 0; key < keys; key++) {
+        for (int key = from; key < to; key++) {
             for (String command : commands.replace("#", Integer.toString(key)).split("\n")) {
                 String[] words = command.replace("$", VALUE).split(" ");
                 pipeline.append("*" + words.length + "\r\n");
@@ -173,7 +173,7 @@ final class CdsTrainingRun {
                     pipeline.append("$" + word.length() + "\r\n" + word + "\r\n");
                 }
             }
-            if ((key + 1) % KEYS_PER_PIPELINE == 0 || key == keys - 1) {
+            if ((key + 1) % KEYS_PER_PIPELINE == 0 || key == to - 1) {
                 send(server, pipeline + "QUIT\n");
                 pipeline.setLength(0);
             }
