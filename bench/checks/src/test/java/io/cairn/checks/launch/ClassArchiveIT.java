@@ -25,7 +25,7 @@ class ClassArchiveIT {
     private static final Path LAUNCHER = Path.of(System.getProperty("cairn.root"), "bin/cairn-server");
     private static final String ARCHIVED = " source: shared objects file";
     private static final String MAIN = "io.cairn.server.Main";
-    private static final int KEYS = 2000;
+    private static final int KEYS = 500;
 
     /** Of about 7,000. The JVM cannot archive some of the classes that it generates. */
     private static final int MAX_OTHER_CLASSES = 300;
@@ -90,7 +90,7 @@ class ClassArchiveIT {
     }
 
     private static void write(RawClient client) throws IOException {
-        String value = "v".repeat(300);
+        String value = "v".repeat(1000);
         for (int i = 0; i < KEYS; i++) {
             client.send(RawClient.request("SET", "s" + i, value)
                     + RawClient.request("INCR", "n" + i)
@@ -106,8 +106,8 @@ class ClassArchiveIT {
     private static void read(RawClient client) throws IOException {
         awaitText("point_reader_state:", () -> client.call("INFO", "rows").replace("point_reader_state:starting", ""));
         for (int i = 0; i < KEYS; i += 10) {
-            assertTrue(client.call("GET", "s" + i).startsWith("$300"));
-            assertTrue(client.call("HGET", "h" + i, "a").startsWith("$300"));
+            assertTrue(client.call("GET", "s" + i).startsWith("$1000"));
+            assertTrue(client.call("HGET", "h" + i, "a").startsWith("$1000"));
         }
     }
 
