@@ -11,6 +11,7 @@ import io.cairn.server.command.Command;
 import io.cairn.server.command.CommandTable;
 import io.cairn.server.command.admin.ServerCommands;
 import io.cairn.server.config.Configuration;
+import io.cairn.server.config.Directives;
 import io.cairn.server.execution.AppliedCommands;
 import io.cairn.server.net.LoopWatch;
 import io.cairn.server.persistence.Loading;
@@ -238,8 +239,7 @@ public final class Server implements AutoCloseable {
         engine.janitor().period(clients.counters.activity::periodMillis);
         clients.counters.activity.whenNoted(engine.janitor()::wake);
         roles.replication.open();
-        engine.start();
-        roles.replication.start();
+        startEngineAndReplication();
         if (roles.cluster != null) {
             roles.cluster.loaded();
             storage.succession.follow(roles.cluster.control()::succeed);
@@ -253,6 +253,22 @@ public final class Server implements AutoCloseable {
             roles.group.start(services.search::hasUnreadyIndex);
         }
         requests.network.accept();
+    }
+
+    /**
+     * Replication starts under the exclusive keyspace lock. That is taken first, because the applier would otherwise
+     * delay the start by a chunk of its backlog. A promotion, however, has to wait for the applier without the lock.
+     */
+    private void startEngineAndReplication() {
+        Runnable start = () -> {
+            engine.start();
+            roles.replication.start();
+        };
+        if (engine.isReplica() && configuration.text(Directives.REPLICAOF).isEmpty()) {
+            start.run();
+        } else {
+            engine.context().exclusively(start);
+        }
     }
 
     /** Warms up scripting, so that the first script does not have to wait for it. */
