@@ -156,7 +156,10 @@ final class WalRetentionTask {
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         boolean isFlushing = keyspace.store() instanceof DiskStore disk && disk.isFlushing();
-        return (isWalLong && !isFlushing) || !keyspace.ids().isDurable();
+        // Persisting new IDs only spares their next change a flush.
+        return (isWalLong && !isFlushing)
+                || (!keyspace.ids().isDurable()
+                        && !context.phases().priorities().defersUpkeep());
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

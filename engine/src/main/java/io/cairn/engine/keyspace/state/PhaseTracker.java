@@ -19,7 +19,7 @@ import java.util.function.Supplier;
  *   CATCHING_UP   until a backlog above 256 KiB is applied completely
  *                   while it is short: below 64 MiB, and for 5 seconds    waits     waits
  *                   once it is long                                       runs      waits
- *   WARMING       until the refill ends, and for 20 seconds at most       runs      waits
+ *   WARMING       until the refill ends, and for 10 seconds at most       runs      waits
  *   NORMAL                                                                runs      runs
  * </pre>
  *
@@ -42,7 +42,7 @@ public final class PhaseTracker {
     static final long SHORT_BACKLOG_BYTES = 64 << 20;
     static final long SHORT_BACKLOG_MILLIS = TimeUnit.SECONDS.toMillis(5);
     static final long REFILL_FIRST_MILLIS = TimeUnit.SECONDS.toMillis(2);
-    static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(20);
+    static final long MAX_WARMING_MILLIS = TimeUnit.SECONDS.toMillis(10);
     static final long MAX_DEFERRED_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
     private static final Priorities RECOVERING = new Priorities(Phase.RECOVERING, true, true, false);

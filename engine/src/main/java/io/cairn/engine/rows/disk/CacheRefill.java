@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.Phase;
 import io.cairn.engine.rows.Refill;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.HotRows;
@@ -127,6 +128,8 @@ final class CacheRefill {
             prepare(warmer);
             loader = started(() -> loadCollections(warmer, elements));
             boolean withValues = fit.fits(Family.META, Family.VALUES);
+            // A backlog needs only the heads, and once the JIT compiler has run, the scan takes clients little time.
+            demand.omitsWantedValues(() -> !withValues && database.priorities().phase() == Phase.WARMING);
             Consumer<byte[]> found = row -> collections.add(versionOfElements.applyAsLong(row));
             if (fit.fits(Family.META)) {
                 scan(Family.META, (from, to) -> warmer.keys(from, to, keys, withValues, found));

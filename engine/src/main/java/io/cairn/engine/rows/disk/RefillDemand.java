@@ -8,7 +8,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Finds the scans of a {@link CacheRefill} that only take CPU time from clients: the cache is busy, and none of its
- * recent misses would be prevented by the scan.
+ * recent misses would be prevented by the scan. That is always true of a scan that omits the values, after which a read still
+ * needs the disk.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -29,6 +30,7 @@ final class RefillDemand {
     private Sample last;
     private boolean areKeysDispensable;
     private boolean areElementsDispensable;
+    private BooleanSupplier omitsWantedValues = () -> false;
 
     /** @param isServingRequest whether the elements that clients miss are being loaded without waiting for the keys */
     RefillDemand(RowCache keys, RowCache elements, BooleanSupplier isServingRequest, LongSupplier clock) {
@@ -37,6 +39,11 @@ final class RefillDemand {
         this.isServingRequest = isServingRequest;
         this.clock = clock;
         this.last = new Sample(clock.getAsLong(), keys.hits(), keys.misses(), elements.misses());
+    }
+
+    /** Sets the check whether the scan of the keys lacks the values that the present lookups want. */
+    synchronized void omitsWantedValues(BooleanSupplier check) {
+        omitsWantedValues = check;
     }
 
     /** Whether the scan of META or ROWS should leave the CPUs to clients. */
@@ -49,6 +56,8 @@ final class RefillDemand {
             areElementsDispensable = isBusy && !missesElements;
             areKeysDispensable =
                     isBusy && now.keyMisses == last.keyMisses && (!missesElements || isServingRequest.getAsBoolean());
+            long lookups = now.keyHits - last.keyHits + now.keyMisses - last.keyMisses;
+            areKeysDispensable |= lookups >= BUSY_HITS && omitsWantedValues.getAsBoolean();
             last = now;
         }
         return family == Family.META ? areKeysDispensable : areElementsDispensable;

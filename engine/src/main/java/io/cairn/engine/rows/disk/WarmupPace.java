@@ -20,7 +20,7 @@ final class WarmupPace {
 
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long NANOS_PER_ROW = 4000;
-    private static final long NANOS_PER_DISPENSABLE_ROW = 100_000;
+    private static final long NANOS_PER_DISPENSABLE_ROW = 200_000;
 
     /** Closing the store waits for a pause. */
     private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

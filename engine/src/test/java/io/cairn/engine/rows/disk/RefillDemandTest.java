@@ -48,6 +48,13 @@ class RefillDemandTest {
     }
 
     @Test
+    void aScanWithoutTheValuesYieldsToClientsThatMiss() {
+        demand.omitsWantedValues(() -> true);
+        assertEquals(List.of(), dispensableAfter(0, BUSY_HITS - 1, 0));
+        assertEquals(List.of(META), dispensableAfter(0, BUSY_HITS, 0));
+    }
+
+    @Test
     void missedElementsNeedTheKeysUnlessTheirCollectionWasRequested() {
         assertEquals(List.of(), dispensableAfter(BUSY_HITS, 0, 1));
         isServingRequest = true;
