@@ -59,7 +59,10 @@ final class KeyWindow {
     /** The part of the stream that gets no window after even the smallest one was too large for the cache. */
     private static final long PAUSE_BYTES = 32 << 20;
 
-    /** The applied offset does not advance while a window is loaded. */
+    /** A search that finds too few cold keys is repeated after this many times as much of the stream. */
+private static final int SKIPPED_FACTOR = 8;
+
+/** The applied offset does not advance while a window is loaded. */
     private static final double MAX_LOAD_NANOS = 1e9;
 
     private final EngineContext context;
@@ -113,8 +116,8 @@ final class KeyWindow {
     private void load(Keyspace keyspace, List<WantedKey> keys) {
         wasCold = keys.size() >= MIN_KEYS;
         if (!wasCold) {
-            return;
-        }
+end += SKIPPED_FACTOR * (end - commands.position());
+return; }
         loadedEnd = end;
         keys.sort(WantedKey.ORDER);
         long beganNanos = Stopwatch.nanos();
