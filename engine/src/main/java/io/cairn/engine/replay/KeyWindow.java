@@ -60,9 +60,9 @@ final class KeyWindow {
     private static final long PAUSE_BYTES = 32 << 20;
 
     /** A search that finds too few cold keys is repeated after this many times as much of the stream. */
-private static final int SKIPPED_FACTOR = 8;
+    private static final int SKIPPED_FACTOR = 8;
 
-/** The applied offset does not advance while a window is loaded. */
+    /** The applied offset does not advance while a window is loaded. */
     private static final double MAX_LOAD_NANOS = 1e9;
 
     private final EngineContext context;
@@ -116,8 +116,9 @@ private static final int SKIPPED_FACTOR = 8;
     private void load(Keyspace keyspace, List<WantedKey> keys) {
         wasCold = keys.size() >= MIN_KEYS;
         if (!wasCold) {
-end += SKIPPED_FACTOR * (end - commands.position());
-return; }
+            end += SKIPPED_FACTOR * (end - commands.position());
+            return;
+        }
         loadedEnd = end;
         keys.sort(WantedKey.ORDER);
         long beganNanos = Stopwatch.nanos();

@@ -127,12 +127,14 @@ final class OldRows {
     /** Returns whether the command that ends at a position has keys, and probably needs to read none of them. */
     boolean replaceAllReads(CommandExecutor executor, long end, int selected, byte[][] args) {
         advance(end - MAX_UNIT_BYTES, end - 1);
-        if (current.isEmpty()) { return false; }
-if (counts != null) {
-counts = null; // the applier reads this command's key as a sample, and should not wait for that
-return false;
-}
-int[] keys = {0};
+        if (current.isEmpty()) {
+            return false;
+        }
+        if (counts != null) {
+            counts = null; // the applier reads this command's key as a sample, and should not wait for that
+            return false;
+        }
+        int[] keys = {0};
         int[] replaced = {0};
         executor.keys(selected, args, (key, db) -> {
             OldRow old = replaced[0] == keys[0]++ ? expected(end, db, key) : null;

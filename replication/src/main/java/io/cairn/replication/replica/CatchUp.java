@@ -234,10 +234,12 @@ public final class CatchUp {
         isLagging |= isOlderThan(LAGGING_MILLIS, now());
     }
 
-    /** Called when any attempt to connect has ended. Nothing arrives until the next one succeeds. */
-    void unlinked() {
+    /** Called when a connection has failed or was stopped. Nothing arrives until the next one succeeds. */
+    void unlinked(boolean hasFailed) {
         isLinked = false;
-        hasAnswer = true;
+        if (hasFailed) {
+            hasAnswer = true;
+        }
     }
 
     /** Called when an established link is lost. Without heartbeats, an idle link counts as current until then. */

@@ -405,7 +405,7 @@ public final class ReplicaLink {
         link.quorum.disconnected();
         negotiation.disconnected();
         link.input.clear();
-        catchUp.unlinked();
+        catchUp.unlinked(!link.isStopped());
         if (state() == LinkState.CONNECTED) {
             link.statistics.down(clock.monotonicMillis());
             catchUp.disconnected();
