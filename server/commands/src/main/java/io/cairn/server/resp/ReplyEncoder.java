@@ -60,7 +60,12 @@ public final class ReplyEncoder {
     private static void writeAll(ReplyBuffer out, char type, List<? extends Reply> items, int protocol) {
         out.header(type, items.size());
         for (int i = 0; i < items.size(); i++) {
-            write(out, items.get(i), protocol);
+            Reply item = items.get(i);
+            if (item instanceof Reply.Bulk bulk) { // the switch is too large to be inlined into this loop
+                writeBulk(out, bulk.bytes(), bulk.from(), bulk.to());
+            } else {
+                write(out, item, protocol);
+            }
         }
     }
 
