@@ -90,8 +90,8 @@
     <!-- Test JVMs. argLine is filled by JaCoCo when it runs. -->
     <argLine/>
     <cairn.test.java>${maven.multiModuleProjectDirectory}/bin/java-isolated</cairn.test.java>
-    <!-- For the native calls of RocksDB, Lucene and the point reader, and for the use of Unsafe by Netty. -->
-    <cairn.test.access>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</cairn.test.access>
+    <!-- For the native calls of RocksDB, Lucene and the point reader. -->
+    <cairn.test.access>--enable-native-access=ALL-UNNAMED</cairn.test.access>
     <cairn.test.heap>-Xmx1g</cairn.test.heap>
     <!--
       The options of test JVMs and their child JVMs. They are short-lived and share few cores, so the optimizing compiler
@@ -100,7 +100,7 @@
       the tag "production" get the options of the launcher instead.
     -->
     <cairn.test.jit>-XX:TieredStopAtLevel=1 -XX:CompileThresholdScaling=2 -XX:ReservedCodeCacheSize=128m -XX:+UseSerialGC -Dio.netty.jfr.enabled=false -Dcairn.idle.polls=0</cairn.test.jit>
-    <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -XX:CompileCommand=quiet -XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --add-opens=java.base/jdk.internal.module=ALL-UNNAMED ${cairn.test.access}</cairn.test.jit.production>
+    <cairn.test.jit.production>-XX:+UseParallelGC -XX:-UseAdaptiveSizePolicy -XX:MaxTenuringThreshold=2 -XX:-UseGCOverheadLimit -XX:+ExitOnOutOfMemoryError -XX:+PerfDisableSharedMem -XX:InlineSmallCode=500 -XX:FreqInlineSize=100 -XX:CompileCommand=quiet -XX:CompileCommand=inline,org.apache.lucene.internal.vectorization.PanamaVectorUtilSupport::fma -Dfile.encoding=UTF-8 -Dio.netty.jfr.enabled=false -Dio.netty.leakDetection.samplingInterval=8192 --add-opens=java.base/jdk.internal.module=ALL-UNNAMED ${cairn.test.access}</cairn.test.jit.production>
     <cairn.test.options>${cairn.test.access} ${cairn.test.heap} -Djava.library.path=${maven.multiModuleProjectDirectory}/engine/target/native -XX:+HeapDumpOnOutOfMemoryError -XX:HeapDumpPath=${project.build.directory} -Dfile.encoding=UTF-8</cairn.test.options>
     <!-- JUnit tag expressions that select the unit and the integration tests. -->
     <cairn.test.unit>any() | none()</cairn.test.unit>

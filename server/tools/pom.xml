@@ -77,7 +77,7 @@
                     <Implementation-Title>cairn-server</Implementation-Title>
                     <Implementation-Version>${project.version}</Implementation-Version>
                     <Enable-Native-Access>ALL-UNNAMED</Enable-Native-Access>
-                    <Add-Opens>java.base/java.nio java.base/jdk.internal.misc java.base/jdk.internal.module</Add-Opens>
+                    <Add-Opens>java.base/jdk.internal.module</Add-Opens>
                   </manifestEntries>
                 </transformer>
                 <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>

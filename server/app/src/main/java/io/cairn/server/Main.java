@@ -99,8 +99,6 @@ public final class Main {
     /** These affect the whole JVM, so an embedded server does without them. */
     static void setSystemProperties() {
         Properties properties = System.getProperties();
-        // The default is true from Java 25 on. This gives Netty the same buffers on all versions of Java.
-        properties.putIfAbsent("io.netty.noUnsafe", "false");
         // Netty would search the network interfaces for these parts of its channel IDs, which the server does not use.
         properties.putIfAbsent("io.netty.machineId", "00:00:00:00:00:01");
         properties.putIfAbsent("io.netty.processId", "1");

@@ -68,8 +68,6 @@ record JvmOptions(CustomOptions custom, File hugePages) {
     /** The options of every program. */
     List<String> common(String libraryPath) {
         return List.of(
-                "--sun-misc-unsafe-memory-access=allow",
-                "-Dio.netty.tryReflectionSetAccessible=true",
                 // Otherwise the first client waits for the flight recorder to initialize, although nothing is recorded.
                 "-Dio.netty.jfr.enabled=false",
                 // Reflection is used only to initialize, where generating classes for its method handles is slower.
@@ -95,13 +93,8 @@ record JvmOptions(CustomOptions custom, File hugePages) {
 
     /** The options that the jar's manifest supplies to a start with {@code -jar}. */
     List<String> opens() {
-        // With access to java.nio, Netty allocates direct memory without cleaners. With access to the module
-        // system, search loads the Vector API when it needs it.
-        return List.of(
-                "--add-opens=java.base/java.nio=ALL-UNNAMED",
-                "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
-                "--add-opens=java.base/jdk.internal.module=ALL-UNNAMED",
-                "--enable-native-access=ALL-UNNAMED");
+        // With access to the module system, search loads the Vector API when it needs it.
+        return List.of("--add-opens=java.base/jdk.internal.module=ALL-UNNAMED", "--enable-native-access=ALL-UNNAMED");
     }
 
     /** The options of a tool that needs little memory and runs briefly. */
