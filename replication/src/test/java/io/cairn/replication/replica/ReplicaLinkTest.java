@@ -12,6 +12,7 @@ import io.cairn.engine.SimpleCommands;
 import io.cairn.engine.TestClock;
 import io.cairn.engine.directory.EngineOptions;
 import io.cairn.engine.keyspace.batch.CommittableBatch;
+import io.cairn.engine.rows.Phase;
 import io.cairn.replication.EngineNode;
 import io.cairn.replication.QuorumSettings;
 import io.cairn.replication.peer.PeerChannel;
@@ -541,6 +542,24 @@ class ReplicaLinkTest {
         answer(heartbeat(0, 0));
         assertFalse(catchUp.isFarBehind());
         assertEquals(0, catchUp.ageMillis());
+    }
+
+    @Test
+    void engineCatchesUpFromItsStartForAsLongAsABacklogArrives() {
+        Supplier<Phase> phase = () -> engine.context().phases().priorities().phase();
+        engine.follow();
+        catchUp.open();
+        assertEquals(Phase.CATCHING_UP, phase.get());
+        catchUp.unlinked(false);
+        assertEquals(Phase.CATCHING_UP, phase.get(), "a link that is replaced tells nothing about the primary");
+
+        follow();
+        continueWithHeartbeats(0);
+        assertEquals(Phase.NORMAL, phase.get());
+        answer(heartbeat(0, WRITES.length()));
+        assertEquals(Phase.CATCHING_UP, phase.get());
+        cut();
+        assertEquals(Phase.NORMAL, phase.get());
     }
 
     @Test
