@@ -1,7 +1,7 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.engine.budget.NativeMemory;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.IdentityHashMap;
@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Allocates the off-heap memory of the row cache in chunks, and hands it out in segments. A chunk whose segments have
- * all been released is left to the garbage collector, because lock-free readers may still refer to it. Index tables
+ * all been released is freed at once, even if lock-free readers still refer to it. Index tables
  * are never released, so they have chunks of their own.
  *
- * <p>If direct memory runs out, the cache continues at its current size.
+ * <p>If the system refuses memory, the cache continues at its current size.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -41,41 +41,39 @@ final class CacheMemory {
 
     private static final int READY = 4;
 
-    /** The size of an index bucket, which should not straddle more CPU cache lines than necessary. */
-    private static final int ALIGNMENT = RowIndex.WAYS * Long.BYTES;
-
     /** One allocation, and those of its segments that are not in use. */
     private static final class Chunk {
         final Deque<ByteBuffer> free = new ArrayDeque<>();
+        final NativeMemory memory;
         final int segments;
 
-        Chunk(ByteBuffer memory) {
-            segments = memory.capacity() / SEGMENT_BYTES;
-            for (int i = 0; i < segments; i++) {
-                free.add(memory.slice(i * SEGMENT_BYTES, SEGMENT_BYTES).order(ByteOrder.nativeOrder()));
+        Chunk(NativeMemory memory, int bytes) {
+            this.memory = memory;
+            this.segments = bytes / SEGMENT_BYTES;
+            for (int at = 0; at < bytes; at += SEGMENT_BYTES) {
+                free.add(memory.slice(at, SEGMENT_BYTES));
             }
         }
     }
 
-    private final IntFunction<ByteBuffer> allocator;
+    private final IntFunction<NativeMemory> allocator;
     private final int maxSegments;
     private final int chunkBytes;
 
     private final Deque<Chunk> ready = new ArrayDeque<>();
     private final Set<Chunk> partlyFree = new LinkedHashSet<>();
     private final IdentityHashMap<ByteBuffer, Chunk> inUse = new IdentityHashMap<>();
-    private @Nullable Chunk tables;
-    private long tableBytes;
-    private boolean isExhausted; // direct memory is exhausted
+    private final Deque<Chunk> tables = new ArrayDeque<>();
+    private boolean isExhausted; // the system has refused memory
     private volatile long bytes;
     private volatile long limitBytes = Long.MAX_VALUE;
 
     /** Creates the allocator for a cache with the given maximum size, including its index. */
     CacheMemory(long maxBytes) {
-        this(maxBytes, ByteBuffer::allocateDirect);
+        this(maxBytes, NativeMemory::new);
     }
 
-    CacheMemory(long maxBytes, IntFunction<ByteBuffer> allocator) {
+    CacheMemory(long maxBytes, IntFunction<NativeMemory> allocator) {
         this.allocator = allocator;
         long indexBytes = Math.max(maxBytes / INDEX_SHARE, RowIndex.TABLE_BYTES);
         maxSegments = (int) Math.min(1 << 28, Math.max(MIN_SEGMENTS, (maxBytes - indexBytes) / SEGMENT_BYTES));
@@ -101,7 +99,7 @@ final class CacheMemory {
         limitBytes = limit;
     }
 
-    /** Whether {@link #segment} would succeed, unless direct memory runs out. */
+    /** Whether {@link #segment} would succeed, unless the system refuses memory. */
     synchronized boolean hasSegment() {
         return inUse.size() < MIN_SEGMENTS
                 || (inUse.size() < maxSegments && (!partlyFree.isEmpty() || !ready.isEmpty() || mayGrow()));
@@ -156,20 +154,25 @@ final class CacheMemory {
             partlyFree.add(chunk);
         } else {
             partlyFree.remove(chunk);
-            bytes -= (long) chunk.segments * SEGMENT_BYTES;
+            free(chunk);
         }
     }
 
-    /** Returns a zeroed index table, or null if direct memory is exhausted. The index may exceed the limit. */
+    private synchronized void free(Chunk chunk) {
+        chunk.memory.close();
+        bytes -= (long) chunk.segments * SEGMENT_BYTES;
+    }
+
+    /** Returns a zeroed index table, or null if the system refuses memory. The index may exceed the limit. */
     synchronized @Nullable ByteBuffer table() {
-        if (tables == null || tables.free.isEmpty()) {
-            tables = chunk(tableBytes == 0);
+        if (tables.isEmpty() || tables.getLast().free.isEmpty()) {
+            Chunk next = chunk(tables.isEmpty());
+            if (next == null) {
+                return null;
+            }
+            tables.add(next);
         }
-        if (tables == null) {
-            return null;
-        }
-        tableBytes += SEGMENT_BYTES;
-        return tables.free.remove();
+        return tables.getLast().free.remove();
     }
 
     /** Required memory is allocated one segment at a time, so that startup does not wait for a large allocation. */
@@ -187,7 +190,7 @@ final class CacheMemory {
             return allocate(chunkBytes);
         } catch (OutOfMemoryError e) {
             LOG.warn(
-                    "cannot allocate direct memory; the row cache stays smaller than configured bytes={} reason=\"{}\"",
+                    "cannot allocate native memory; the row cache stays smaller than configured bytes={} reason=\"{}\"",
                     bytes,
                     e.getMessage());
             synchronized (this) {
@@ -198,8 +201,7 @@ final class CacheMemory {
     }
 
     private Chunk allocate(int size) {
-        return new Chunk(
-                allocator.apply(size + ALIGNMENT).alignedSlice(ALIGNMENT).slice(0, size));
+        return new Chunk(allocator.apply(size), size);
     }
 
     /**
@@ -224,7 +226,7 @@ final class CacheMemory {
 
     /** Releases the memory that was allocated in advance. */
     synchronized void releaseReady() {
-        bytes -= (long) ready.size() * chunkBytes;
+        ready.forEach(this::free);
         ready.clear();
     }
 }

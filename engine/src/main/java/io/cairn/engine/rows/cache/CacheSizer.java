@@ -11,14 +11,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps the row cache within what the other users of the {@link MemoryPool} leave, and allocates its memory in advance.
  *
- * <p>Only a garbage collection can free memory that lock-free readers may refer to, so shrinking pauses the process
- * briefly. To make that rare, a small excess is tolerated, and the cache grows back slowly.
- *
  * <p><i>Thread-safe.</i>
  */
 final class CacheSizer {
-    private static final Logger LOG = LoggerFactory.getLogger(CacheSizer.class);
-
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** The divisors of the pool size that give the least size, the tolerated excess and the growth per period. */
@@ -104,27 +99,16 @@ final class CacheSizer {
         while (memory.bytes() > limit && rows.releaseSegment()) {
             Thread.onSpinWait(); // each round takes the lock again, so that commits continue
         }
-        collect(before);
     }
 
-    private void collect(long bytesBefore) {
-        if (bytesBefore - memory.bytes() > pool.bytes() / TOLERANCE_SHARE / 2) {
-            LOG.debug("row cache released memory bytes_before={} bytes={}", bytesBefore, memory.bytes());
-            System.gc();
-        }
-    }
-
-    /** Stops the thread. A cache that would crowd out that of the next store is freed at once. */
+    /** Stops the thread, and frees the rows. */
     synchronized void close() {
         isClosed = true;
         LockSupport.unpark(thread);
         yielding.close();
-        long before = memory.bytes();
-        if (before > pool.bytes() / MIN_SHARE) {
-            memory.releaseReady();
-            rows.clear();
-            collect(before);
-        }
+        memory.limitBytes(0);
+        memory.releaseReady();
+        rows.clear();
         counted.close();
     }
 }

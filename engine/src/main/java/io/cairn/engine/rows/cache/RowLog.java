@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * odd during an in-place update, and records before {@link #tail} may be overwritten. A reader that sees either
  * condition, before or after copying, discards what it read.
  *
- * <p>Segments come from {@link CacheMemory}, one in advance, and may be returned to it.
+ * <p>Segments come from {@link CacheMemory}, one in advance. It may free one as soon as the tail has passed it. A reader
+ * of that segment then gets an exception, and also discards what it read.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -119,25 +120,30 @@ final class RowLog {
         if (segment == null) {
             return TORN;
         }
-        int at = offset(position);
-        int version = (int) INT.getAcquire(segment, at);
-        if ((version & 1) != 0) {
+        try {
+            int at = offset(position);
+            int version = (int) INT.getAcquire(segment, at);
+            if ((version & 1) != 0) {
+                return TORN;
+            }
+            if (!isFor(segment, at, kind, hash, namespace, key)) {
+                return isTorn(segment, at, version, position) ? TORN : OTHER;
+            }
+            int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
+            int rowAt = at + HEADER_BYTES + key.length;
+            if (length < NO_ROW || length > SEGMENT_BYTES - rowAt) {
+                return TORN;
+            }
+            byte[] row = RowChanges.DELETED;
+            if (length != NO_ROW) {
+                row = new byte[Math.min(length, maxBytes)];
+                segment.get(rowAt, row);
+            }
+            return isTorn(segment, at, version, position) ? TORN : row;
+        } catch (IllegalStateException e) {
+            requireEvicted(position, e);
             return TORN;
         }
-        if (!isFor(segment, at, kind, hash, namespace, key)) {
-            return isTorn(segment, at, version, position) ? TORN : OTHER;
-        }
-        int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
-        int rowAt = at + HEADER_BYTES + key.length;
-        if (length < NO_ROW || length > SEGMENT_BYTES - rowAt) {
-            return TORN;
-        }
-        byte[] row = RowChanges.DELETED;
-        if (length != NO_ROW) {
-            row = new byte[Math.min(length, maxBytes)];
-            segment.get(rowAt, row);
-        }
-        return isTorn(segment, at, version, position) ? TORN : row;
     }
 
     /**
@@ -150,22 +156,27 @@ final class RowLog {
         if (segment == null) {
             return TORN;
         }
-        int at = offset(position);
-        int version = (int) INT.getAcquire(segment, at);
-        if ((version & 1) != 0) {
-            return TORN;
-        }
         try {
-            byte[] result = isFor(segment, at, kind, hash, namespace, key)
-                            && (short) SHORT.get(segment, at + ROW_LENGTH_AT) != NO_ROW
-                    ? reader.apply(row(segment, at))
-                    : OTHER;
-            return isTorn(segment, at, version, position) ? TORN : result;
-        } catch (IndexOutOfBoundsException e) {
-            if (isTorn(segment, at, version, position)) {
+            int at = offset(position);
+            int version = (int) INT.getAcquire(segment, at);
+            if ((version & 1) != 0) {
                 return TORN;
             }
-            throw e;
+            try {
+                byte[] result = isFor(segment, at, kind, hash, namespace, key)
+                                && (short) SHORT.get(segment, at + ROW_LENGTH_AT) != NO_ROW
+                        ? reader.apply(row(segment, at))
+                        : OTHER;
+                return isTorn(segment, at, version, position) ? TORN : result;
+            } catch (IndexOutOfBoundsException e) {
+                if (isTorn(segment, at, version, position)) {
+                    return TORN;
+                }
+                throw e;
+            }
+        } catch (IllegalStateException e) {
+            requireEvicted(position, e);
+            return TORN;
         }
     }
 
@@ -194,26 +205,31 @@ final class RowLog {
         if (segment == null) {
             return null;
         }
-        int at = offset(position);
-        int change = (int) INT.getAcquire(segment, at);
-        int keyLength = (short) SHORT.get(segment, at + KEY_LENGTH_AT);
-        int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
-        int keyAt = at + HEADER_BYTES;
-        int remaining = SEGMENT_BYTES - keyAt;
-        if ((change & 1) != 0
-                || kind(segment, at) != kind
-                || keyLength < Long.BYTES
-                || keyLength > remaining
-                || length < 0
-                || length > remaining - keyLength
-                || Long.reverseBytes((long) LONG_OF_BUFFER.get(segment, keyAt)) != version) {
+        try {
+            int at = offset(position);
+            int change = (int) INT.getAcquire(segment, at);
+            int keyLength = (short) SHORT.get(segment, at + KEY_LENGTH_AT);
+            int length = (short) SHORT.get(segment, at + ROW_LENGTH_AT);
+            int keyAt = at + HEADER_BYTES;
+            int remaining = SEGMENT_BYTES - keyAt;
+            if ((change & 1) != 0
+                    || kind(segment, at) != kind
+                    || keyLength < Long.BYTES
+                    || keyLength > remaining
+                    || length < 0
+                    || length > remaining - keyLength
+                    || Long.reverseBytes((long) LONG_OF_BUFFER.get(segment, keyAt)) != version) {
+                return null;
+            }
+            byte[] key = new byte[keyLength];
+            byte[] row = new byte[length];
+            segment.get(keyAt, key);
+            segment.get(keyAt + keyLength, row);
+            return isTorn(segment, at, change, position) ? null : new RowCursor.Pick(1, key, row);
+        } catch (IllegalStateException e) {
+            requireEvicted(position, e);
             return null;
         }
-        byte[] key = new byte[keyLength];
-        byte[] row = new byte[length];
-        segment.get(keyAt, key);
-        segment.get(keyAt + keyLength, row);
-        return isTorn(segment, at, change, position) ? null : new RowCursor.Pick(1, key, row);
     }
 
     /** Receives the kind and the hash of a record. */
@@ -225,14 +241,18 @@ final class RowLog {
     /** Passes on the kind and the hash of the record at a position, unless it has been evicted. */
     void identify(long position, Identity to) {
         ByteBuffer segment = segmentOrNull(position);
-        if (segment != null) {
-            int at = offset(position);
-            int version = (int) INT.getAcquire(segment, at);
-            int kind = kind(segment, at);
-            int hash = (int) INT.get(segment, at + HASH_AT);
-            if (!isTorn(segment, at, version, position)) {
-                to.accept(kind, hash);
+        try {
+            if (segment != null) {
+                int at = offset(position);
+                int version = (int) INT.getAcquire(segment, at);
+                int kind = kind(segment, at);
+                int hash = (int) INT.get(segment, at + HASH_AT);
+                if (!isTorn(segment, at, version, position)) {
+                    to.accept(kind, hash);
+                }
             }
+        } catch (IllegalStateException e) {
+            requireEvicted(position, e);
         }
     }
 
@@ -250,7 +270,19 @@ final class RowLog {
 
     private int word(long position, int at) {
         ByteBuffer segment = segmentOrNull(position);
-        return segment == null ? 0 : (int) INT.get(segment, at);
+        try {
+            return segment == null ? 0 : (int) INT.get(segment, at);
+        } catch (IllegalStateException e) {
+            requireEvicted(position, e);
+            return 0;
+        }
+    }
+
+    /** Rethrows the failure of a read, unless the record has been evicted and its memory may therefore have been freed. */
+    private void requireEvicted(long position, IllegalStateException failure) {
+        if (position >= tail) {
+            throw failure;
+        }
     }
 
     private boolean isTorn(ByteBuffer segment, int at, int version, long position) {

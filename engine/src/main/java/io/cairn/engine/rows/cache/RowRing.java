@@ -17,8 +17,7 @@ import org.jspecify.annotations.Nullable;
  * directly after the insertion do not count, so rows that are prefetched and used once do not displace hot ones. A
  * full index bucket evicts one row in the same way.
  *
- * <p>New collections are cached as they are written. Memory is released through a garbage collection, because freeing it
- * at once would need a lock or an epoch on every hit.
+ * <p>New collections are cached as they are written.
  *
  * <p><i>Guarded by {@link #lock}, unless a method says otherwise.</i>
  */

@@ -1,5 +1,8 @@
 package io.cairn.engine.rows.cold;
 
+import java.util.Deque;
+import java.util.ArrayDeque;
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.cold.Fingerprints.Print;
 import java.nio.ByteBuffer;
@@ -25,7 +28,6 @@ final class HeadSlots {
     private static final double LOAD = 0.94;
 
     private static final int WAYS = 8;
-    private static final int CACHE_LINE_BYTES = 64;
 
     private final boolean isWide;
     private final int segmentBytes;
@@ -33,6 +35,7 @@ final class HeadSlots {
     private final int bucketBytes;
     private final int bucketMask;
     private final AtomicReferenceArray<@Nullable ByteBuffer> segments;
+    private final Deque<NativeMemory> memory = new ArrayDeque<>(); // of the segments, in their order
     private volatile int allocated;
 
     /**
@@ -75,18 +78,16 @@ final class HeadSlots {
     /** Gives memory to one more segment, which is empty. */
     void grow() {
         int next = allocated;
-        segments.set(
-                next,
-                ByteBuffer.allocateDirect(segmentBytes + CACHE_LINE_BYTES)
-                        .alignedSlice(CACHE_LINE_BYTES)
-                        .order(ByteOrder.nativeOrder()));
+        memory.add(new NativeMemory(segmentBytes));
+        segments.set(next, memory.getLast().slice(0, segmentBytes));
         allocated = next + 1;
     }
 
-    /** Forgets the keys of one segment. */
+    /** Frees one segment, and so forgets its keys. */
     void shrink() {
         int last = allocated - 1;
         segments.set(last, null);
+        memory.removeLast().close();
         allocated = last;
     }
 
@@ -96,10 +97,12 @@ final class HeadSlots {
             return HeadAttributes.NONE;
         }
         int first = firstBucket(print);
-        long attributes = find(segment, first, print.id());
-        return attributes != HeadAttributes.NONE
-                ? attributes
-                : find(segment, otherBucket(first, print.id()), print.id());
+        try {
+            long attributes = find(segment, first, print.id());
+            return attributes != HeadAttributes.NONE ? attributes : find(segment, otherBucket(first, print.id()), print.id());
+        } catch (IllegalStateException segmentWasFreed) {
+            return HeadAttributes.NONE;
+        }
     }
 
     private long find(ByteBuffer segment, int bucket, long id) {

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.budget.NativeMemory;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
@@ -9,6 +10,7 @@ import java.util.stream.Stream;
  * line, which has all bits of that hash. The positions are part of the format of {@link KeyFilterFile}.
  *
  * <p>Bits are never cleared, so readers need no lock. A reader sees every hash whose addition happens before its read.
+ * Once the filter has been freed, it may contain any hash.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -22,6 +24,7 @@ final class BloomBits {
     private static final int POSITION_BITS = 9;
     private static final int SEGMENT_BYTES = 4 << 20;
 
+    private final NativeMemory memory;
     private final long blocks;
     private final ByteBuffer[] segments;
     private volatile long entries;
@@ -34,14 +37,13 @@ final class BloomBits {
      * @param entries the number of hashes in the bits that the caller will read into the {@link #segments}
      */
     BloomBits(long bytes, long entries) {
+        this.memory = new NativeMemory(bytes);
         this.blocks = bytes / BLOCK_BYTES;
         this.entries = entries;
         this.segments = new ByteBuffer[(int) ((bytes + SEGMENT_BYTES - 1) / SEGMENT_BYTES)];
         for (int i = 0; i < segments.length; i++) {
             int length = (int) Math.min(SEGMENT_BYTES, bytes - (long) i * SEGMENT_BYTES);
-            segments[i] = ByteBuffer.allocateDirect(length + BLOCK_BYTES)
-                    .alignedSlice(BLOCK_BYTES)
-                    .slice(0, length);
+            segments[i] = memory.slice((long) i * SEGMENT_BYTES, length);
         }
     }
 
@@ -64,9 +66,13 @@ final class BloomBits {
         ByteBuffer segment = segments[(int) (offset / SEGMENT_BYTES)];
         int block = (int) (offset % SEGMENT_BYTES);
         int found = 1;
-        for (int i = 0; i < BITS_PER_HASH; i++) {
-            int bit = position(hash, i);
-            found &= segment.get(block + (bit >>> 3)) >> (bit & 7);
+        try {
+            for (int i = 0; i < BITS_PER_HASH; i++) {
+                int bit = position(hash, i);
+                found &= segment.get(block + (bit >>> 3)) >> (bit & 7);
+            }
+        } catch (IllegalStateException filterWasFreed) {
+            return true;
         }
         return found != 0;
     }
@@ -74,7 +80,16 @@ final class BloomBits {
     /** Touches the block of the hashes with this upper half. The result is meaningless. */
     int touch(int upperHalf) {
         long offset = blockOffset(upperHalf);
-        return segments[(int) (offset / SEGMENT_BYTES)].get((int) (offset % SEGMENT_BYTES));
+        try {
+            return segments[(int) (offset / SEGMENT_BYTES)].get((int) (offset % SEGMENT_BYTES));
+        } catch (IllegalStateException filterWasFreed) {
+            return 0;
+        }
+    }
+
+    /** Frees the memory. No thread may add hashes or use the {@link #segments} afterwards. */
+    void free() {
+        memory.close();
     }
 
     /** Adds hashes, moves those that have changed the filter to the front of the array, and returns their number. */

@@ -231,7 +231,18 @@ final class KeyFilter {
         next = null;
         if (isComplete) {
             deleteFiles(); // their logs would lack the false positives of the new filter
-            current = built;
+            use(built);
+        } else if (built != null) {
+            built.free();
+        }
+    }
+
+    /** Replaces the filter in use, and frees the former one. */
+    private synchronized void use(@Nullable BloomBits bits) {
+        BloomBits former = current;
+        current = bits;
+        if (former != null) {
+            former.free();
         }
     }
 
@@ -244,7 +255,7 @@ final class KeyFilter {
         try {
             KeyFilterFile.Loaded loaded = KeyFilterFile.load(directory, flushId, maxBytes);
             files.add(loaded.file());
-            current = loaded.bits();
+            use(loaded.bits());
         } catch (IOException | OutOfMemoryError e) {
             deleteFiles();
             LOG.info("ignoring the saved key filter reason=\"{}\"", e.getMessage());
@@ -306,9 +317,9 @@ final class KeyFilter {
         return condition.getAsBoolean();
     }
 
-    /** Stops using the filter. Flushes keep its file valid, so that it can be loaded again. */
+    /** Frees the filter. Flushes keep its file valid, so that it can be loaded again. */
     synchronized void release() {
-        current = null;
+        use(null);
     }
 
     synchronized void deleteFiles() {

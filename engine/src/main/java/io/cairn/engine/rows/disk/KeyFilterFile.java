@@ -155,9 +155,14 @@ final class KeyFilterFile {
             require(bytes <= maxBytes, "is too large for the memory budget");
             BloomBits bits = new BloomBits(bytes, header.getLong());
             KeyFilterFile file = new KeyFilterFile(directory, channel, header);
-            file.readBits(bits);
-            file.readLog(bits, flushId);
-            channel.truncate(file.end());
+            try {
+                file.readBits(bits);
+                file.readLog(bits, flushId);
+                channel.truncate(file.end());
+            } catch (IOException | RuntimeException e) {
+                bits.free();
+                throw e;
+            }
             return new Loaded(bits, file);
         } catch (IOException | RuntimeException | Error e) {
             try (channel) {

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.keyspace.KeyHash;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
@@ -231,7 +232,7 @@ class RowCacheTest {
                 throw new OutOfMemoryError("Cannot reserve " + bytes + " bytes of direct buffer memory");
             }
             left.addAndGet(-bytes);
-            return ByteBuffer.allocateDirect(bytes);
+            return new NativeMemory(bytes);
         });
         RowCache poor = new CachedRows(16 << 20, little, MemoryPool.unlimited()).of(RowCache.Kind.METAS);
         int found = 0;

@@ -3,8 +3,8 @@ package io.cairn.engine.rows.cache;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.rows.RowHash;
-import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -68,7 +68,7 @@ class RowIndexTest {
             if (bytes > 1 << 20) {
                 throw new OutOfMemoryError("no more");
             }
-            return ByteBuffer.allocateDirect(bytes);
+            return new NativeMemory(bytes);
         });
         RowIndex poor = new RowIndex(little, 1 << 22);
         for (int i = 0; i < RECORDS; i++) {

@@ -1,5 +1,7 @@
 package io.cairn.engine.rows.cold;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.FutureTask;
 import static io.cairn.engine.entry.ByteText.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -75,6 +77,30 @@ class HeadTableTest {
             }
         }
         assertEquals((double) slots.allocated() / slots.segments(), 2.0 * found / keys, 0.03);
+    }
+
+    @Test
+    void aReaderSeesOnlyMissesWhileSegmentsAreFreed() throws Exception {
+        Fingerprints.Print key = new Fingerprints().of(bytes("key"));
+        HeadSlots slots = new HeadSlots(true, 1, 128);
+        AtomicBoolean isDone = new AtomicBoolean();
+        FutureTask<?> reader = new FutureTask<>(() -> {
+            while (!isDone.get()) {
+                long attributes = slots.find(key);
+                assertTrue(attributes == 7 || attributes == HeadAttributes.NONE);
+            }
+        }, null);
+        new Thread(reader).start();
+        try {
+            for (int round = 0; round < 300; round++) {
+                slots.grow();
+                slots.put(key, 7);
+                slots.shrink();
+            }
+        } finally {
+            isDone.set(true);
+        }
+        reader.get();
     }
 
     @Test

@@ -205,6 +205,17 @@ class KeyFilterTest {
         CRC32C checksum = new CRC32C();
         bits.segments().forEach(checksum::update);
         assertEquals(2086593865L, checksum.getValue());
+        bits.free();
+    }
+
+    /** A reader may have fetched the filter just before it was replaced. */
+    @Test
+    void aFreedFilterProvesNoKeyAbsent() {
+        BloomBits bits = new BloomBits(1 << 10, 0);
+        assertFalse(bits.mayContain(1));
+        bits.free();
+        assertTrue(bits.mayContain(1));
+        assertEquals(0, bits.touch(1));
     }
 
     @Test

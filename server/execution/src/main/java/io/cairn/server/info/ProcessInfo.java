@@ -3,6 +3,7 @@ package io.cairn.server.info;
 import static io.cairn.server.info.InfoValues.decimal;
 
 import io.cairn.engine.budget.MachineMemory;
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.platform.threads.RunQueue;
 import io.cairn.server.script.Scripts;
 import io.cairn.server.stats.HotKeys;
@@ -56,7 +57,7 @@ public final class ProcessInfo {
         long system = MachineMemory.bytesOf(MachineMemory.text(new File("/proc/meminfo")), "MemTotal:");
         return new InfoSection("Memory", true, fields -> {
             MemoryUsage heap = Beans.MEMORY.getHeapMemoryUsage();
-            long buffers = 0;
+            long buffers = NativeMemory.allocatedBytes();
             for (BufferPoolMXBean pool : Beans.BUFFERS) {
                 buffers += pool.getName().equals("direct") ? pool.getMemoryUsed() : 0;
             }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.embedded.EmbeddedCairn;
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.RawClient;
@@ -199,9 +200,10 @@ final class HostProgram {
             for (Path task : list("/proc/self/task")) {
                 names.add(Files.readString(task.resolve("comm")));
             }
-            long direct = ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
-                    .mapToLong(BufferPoolMXBean::getMemoryUsed)
-                    .sum();
+            long direct = NativeMemory.allocatedBytes()
+                    + ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+                            .mapToLong(BufferPoolMXBean::getMemoryUsed)
+                            .sum();
             String resident = Await.field(Files.readString(Path.of("/proc/self/status")), "RssAnon");
             return new Usage(
                     names.stream().filter(name -> name.startsWith("rocksdb")).count(),
