@@ -55,6 +55,8 @@ public final class ColdKeys {
     private final WriteBuffer buffer;
     private final Absence absence;
     private final ValueFirstReads valueFirst;
+    private final RecentReads recent = new RecentReads();
+    private final KeyLookup.Store store;
     private final KeyReader reader;
     private final MultiGets multiGets;
     private final PointReaderKeeper points;
@@ -63,7 +65,7 @@ public final class ColdKeys {
     private final UnreadOverwrites overwrites;
 
     /** Without a row cache, nothing can be loaded in advance. */
-    private final KeyLookup.@Nullable Store store;
+    private final @Nullable RowCache metas;
 
     /** @param configured the options before the database has decided whether its reads are direct */
     public ColdKeys(
@@ -78,51 +80,46 @@ public final class ColdKeys {
         this.buffer = buffer;
         this.absence = absence;
         this.valueFirst = new ValueFirstReads(database);
-        this.reader = new KeyReader(database, buffer, metas, valueFirst);
+        this.metas = metas;
         this.multiGets = new MultiGets(database);
         this.points = new PointReaderKeeper(database, directory, configured, metas != null);
         this.check = new AnswerCheck(database, buffer);
-        this.store = metas == null ? null : new KeyLookup.Store(buffer, metas, reader, valueFirst, declined, check);
+        this.store = new KeyLookup.Store(buffer, metas, recent, valueFirst, declined, check);
+        this.reader = new KeyReader(database, store);
         UnreadOverwrites.Coldness coldness = (hash, namespace, key) ->
                 (metas == null || metas.peek(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) == null)
                         && !buffer.mayContainKey(hash)
                         && !absence.isProved(hash, namespace, key);
-        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, reader, points, neighbours);
+        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, recent, points, neighbours);
     }
 
     // ---- single keys
 
     /** Returns the meta row or only the head of a key that the row cache has missed. */
     public byte @Nullable [] head(int hash, int namespace, byte[] key, ReadMode mode) {
-        if (absence.isProved(hash, namespace, key)) {
-            return null;
-        }
-        byte[] loaded = loadAlone(hash, namespace, key, false, mode);
-        return loaded == null ? reader.head(hash, namespace, key, mode) : present(loaded);
+        return absence.isProved(hash, namespace, key) ? null : read(new WantedKey(namespace, key, false), hash, mode);
     }
 
     /** Returns the complete meta row of a key of which the row cache has nothing, or only this head. */
     public byte @Nullable [] complete(int hash, int namespace, byte[] key, byte @Nullable [] head, ReadMode mode) {
-        if (head == null && absence.isProved(hash, namespace, key)) {
-            return null;
+        return head == null && absence.isProved(hash, namespace, key) ? null : read(new WantedKey(namespace, key, true), hash, mode);
+    }
+
+    private byte @Nullable [] read(WantedKey key, int hash, ReadMode mode) {
+        byte[] loaded = loadWithPointReader(key, hash, mode);
+        if (loaded == null || (key.needsValue() && SplitRow.isHead(loaded))) {
+            return reader.read(key, hash, mode);
         }
-        byte[] loaded = loadAlone(hash, namespace, key, true, mode);
-        return loaded == null || SplitRow.isHead(loaded)
-                ? reader.complete(hash, namespace, key, mode)
-                : present(loaded);
+        return loaded == RowChanges.DELETED ? null : loaded;
     }
 
-    private static byte @Nullable [] present(byte[] cached) {
-        return cached == RowChanges.DELETED ? null : cached;
-    }
-
-    /** Passes a key to the point reader, if that takes it, and returns what the row cache has afterwards. */
-    private byte @Nullable [] loadAlone(int hash, int namespace, byte[] key, boolean needsValue, ReadMode mode) {
+    /** Returns what the row cache has after the point reader has looked a key up, or null if it cannot do so. */
+    private byte @Nullable [] loadWithPointReader(WantedKey key, int hash, ReadMode mode) {
         PointReader running = points.running();
-        if (running == null || store == null || declined.contains(hash)) {
+        if (running == null || metas == null || declined.contains(hash)) {
             return null;
         }
-        KeyLookup lookup = KeyLookup.of(store, new WantedKey(namespace, key, needsValue), hash);
+        KeyLookup lookup = KeyLookup.forPrefetch(store, key, hash);
         if (lookup == null) {
             return null;
         }
@@ -130,17 +127,17 @@ public final class ColdKeys {
             throw WouldBlockException.INSTANCE;
         }
         await(running, new KeyLookup[] {lookup});
-        return store.metas().peek(hash, namespace, key, Integer.MAX_VALUE);
+        return metas.peek(hash, key.namespace(), key.name(), Integer.MAX_VALUE);
     }
 
     // ---- declared keys
 
     public boolean isCold(WantedKey key) {
-        if (store == null) {
+        if (metas == null) {
             return false;
         }
         int hash = RowHash.of(key.namespace(), key.name());
-        byte[] cached = cachedHead(store, key, hash);
+        byte[] cached = store.cachedHead(key, hash);
         return (cached == null
                         ? !absence.isProved(hash, key.namespace(), key.name())
                         : KeyLookup.lacksValue(key, cached))
@@ -153,11 +150,11 @@ public final class ColdKeys {
     }
 
     public boolean isInMemory(WantedKey key) {
-        if (store == null) {
+        if (metas == null) {
             return false;
         }
         int hash = RowHash.of(key.namespace(), key.name());
-        byte[] cached = cachedHead(store, key, hash);
+        byte[] cached = store.cachedHead(key, hash);
         return cached == null
                 ? absence.isProved(hash, key.namespace(), key.name()) || needsNoHead(key, hash)
                 : !SplitRow.isInRows(cached) && !(key.needsValue() && SplitRow.isHead(cached));
@@ -168,13 +165,8 @@ public final class ColdKeys {
             return true;
         }
         int hash = RowHash.of(key.namespace(), key.name());
-        byte[] cached = store == null ? null : cachedHead(store, key, hash);
+        byte[] cached = store.cachedHead(key, hash);
         return (cached == null || !SplitRow.isInRows(cached)) && buffer.mayContainKey(hash);
-    }
-
-    /** Returns {@link RowChanges#DELETED}, which is empty, for a key that is cached as absent. */
-    private static byte @Nullable [] cachedHead(KeyLookup.Store of, WantedKey key, int hash) {
-        return of.metas().peek(hash, key.namespace(), key.name(), SplitRow.HEAD_MAX_BYTES);
     }
 
     public @Nullable CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys) {
@@ -184,10 +176,10 @@ public final class ColdKeys {
 
     private @Nullable KeyLookup[] pointLookups(List<WantedKey> keys) {
         @Nullable KeyLookup[] lookups = new KeyLookup[keys.size()];
-        for (int i = 0; store != null && i < lookups.length; i++) {
+        for (int i = 0; i < lookups.length; i++) {
             WantedKey key = keys.get(i);
             int hash = RowHash.of(key.namespace(), key.name());
-            lookups[i] = declined.contains(hash) ? null : KeyLookup.of(store, key, hash);
+            lookups[i] = declined.contains(hash) ? null : KeyLookup.forPrefetch(store, key, hash);
         }
         return lookups;
     }
@@ -217,7 +209,7 @@ public final class ColdKeys {
 
     /** The last key of each batch for RocksDB is looked up alone, which samples the latency of the disk. */
     public long load(List<WantedKey> keys) {
-        if (store == null) {
+        if (metas == null) {
             return 0;
         }
         long bytes = 0;
@@ -231,7 +223,7 @@ public final class ColdKeys {
         }
         for (int from = 0; from < left.size(); ) {
             int last = Math.min(left.size(), from + database.reads().batchLookups()) - 1;
-            bytes += loadTogether(store, left.subList(from, last)) + loadWithRocks(store, left.get(last));
+            bytes += loadTogether(left.subList(from, last)) + loadWithRocks(left.get(last));
             from = last + 1;
         }
         return bytes;
@@ -253,10 +245,10 @@ public final class ColdKeys {
                 .sum();
     }
 
-    private long loadTogether(KeyLookup.Store of, List<WantedKey> keys) {
+    private long loadTogether(List<WantedKey> keys) {
         List<KeyLookup> lookups = new ArrayList<>();
         for (WantedKey key : keys) {
-            KeyLookup lookup = KeyLookup.of(of, key, RowHash.of(key.namespace(), key.name()));
+            KeyLookup lookup = KeyLookup.forPrefetch(store, key, RowHash.of(key.namespace(), key.name()));
             if (lookup != null) {
                 lookups.add(lookup);
             }
@@ -265,19 +257,23 @@ public final class ColdKeys {
         return lookups.stream().mapToLong(KeyLookup::bytes).sum();
     }
 
-    private long loadWithRocks(KeyLookup.Store of, WantedKey key) {
-        KeyLookup lookup = KeyLookup.of(of, key, RowHash.of(key.namespace(), key.name()));
-        return lookup == null ? 0 : multiGets.runAlone(lookup);
+    private long loadWithRocks(WantedKey key) {
+        KeyLookup lookup = KeyLookup.forPrefetch(store, key, RowHash.of(key.namespace(), key.name()));
+        if (lookup == null) {
+return 0;
+}
+reader.run(lookup, ReadMode.PREFETCH);
+return lookup.bytes();
     }
 
     // ---- upkeep
 
     public boolean wasValueRead(int hash) {
-        return reader.wasValueRead(hash);
+        return recent.hasValue(hash);
     }
 
     public boolean takeValueRead(int hash) {
-        return reader.takeValueRead(hash);
+        return recent.takeValue(hash);
     }
 
     /** @param flush flushes all writes whose batches have begun, or returns false */

@@ -28,14 +28,6 @@ final class MultiGets {
         search(Family.VALUES, lookups);
     }
 
-    /** Ends a lookup without MultiGet, and returns the size of its rows. */
-    long runAlone(KeyLookup lookup) {
-        for (Family family = lookup.family(); family != null; family = lookup.family()) {
-            lookup.found(database.get(family, lookup.fullKey(), ReadMode.PREFETCH));
-        }
-        return lookup.bytes();
-    }
-
     private void search(Family family, List<KeyLookup> all) {
         List<KeyLookup> lookups =
                 all.stream().filter(lookup -> lookup.family() == family).toList();

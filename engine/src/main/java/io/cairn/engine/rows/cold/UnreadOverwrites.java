@@ -48,7 +48,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
 
     private final Coldness coldness;
     private final ValueFirstReads valueFirst;
-    private final KeyReader reader;
+    private final RecentReads recent;
     private final PointReaderKeeper points;
     private final PoolUsers neighbours;
     private final MemoryPool pool;
@@ -72,13 +72,13 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
             RocksDatabase database,
             Coldness coldness,
             ValueFirstReads valueFirst,
-            KeyReader reader,
+            RecentReads recent,
             PointReaderKeeper points,
             PoolUsers neighbours) {
         super("the head table", database);
         this.coldness = coldness;
         this.valueFirst = valueFirst;
-        this.reader = reader;
+        this.recent = recent;
         this.points = points;
         this.neighbours = neighbours;
         this.pool = database.tuning().options().pool();
@@ -112,7 +112,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
 
     @Override
     public void usedHead(int hash) {
-        if (reader.takeHeadRead(hash)) {
+        if (recent.takeHead(hash)) {
             misses.increment();
         }
     }
@@ -156,7 +156,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
         HeadBudget.Counts counts = new HeadBudget.Counts(
                 hits.sum(),
                 misses.sum() + replayed.sum(),
-                neighbours.rowCacheHits() - reader.lookups(), // the command for which a key is loaded then has a hit
+                neighbours.rowCacheHits(),
                 points.shortRowHits());
         HeadBudget known = budget == null ? new HeadBudget(counts, Stopwatch.nanos()) : budget;
         known.update(counts, Stopwatch.nanos());

@@ -96,16 +96,6 @@ final class ValueFirstReads extends KeySummary {
         }
     }
 
-    /** Returns the value row of such a key, or null if the caller must begin with the head after all. */
-    byte @Nullable [] read(int namespace, byte[] key, ReadMode mode) {
-        try {
-            return database.get(Family.VALUES, MetaKey.of(namespace, key), mode);
-        } catch (CorruptStoreException e) {
-            forget(); // the database has recorded the corruption, and the key may not need this block
-            return null;
-        }
-    }
-
     /** Records that a key was found in VALUES alone. */
     void foundValue(byte[] key) {
         savedLookups.increment();

@@ -142,7 +142,7 @@ final class StoreCaches {
         if (rows != null) {
             rows.stats(counts);
         }
-        long hits = counts.getOrDefault("row_cache_hits", 0L);
+        long hits = metas == null ? 0 : metas.savedReads();
         for (String cache : List.of("element_cache", "index_cache", "collection_cache")) {
             hits += counts.getOrDefault(cache + "_hits", 0L) - counts.getOrDefault(cache + "_misses", 0L);
         }
