@@ -20,8 +20,8 @@ import java.lang.management.ManagementFactory;
  * <p>The default numbers of threads follow the CPUs, but beyond four they count only one CPU per 128 MB of the budget.
  * So does the number of malloc arenas, unless {@code GLIBC_TUNABLES} is set.
  *
- * <p>Within the pool, the block cache has a limit, and the row cache has whatever is free. The block cache protects
- * filters and indexes from blocks that are read once.
+ * <p>The pool divides its memory itself, but the block cache has a limit. That cache protects filters and indexes from
+ * blocks that are read once.
  *
  * <p><i>Immutable.</i>
  *
@@ -121,7 +121,7 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
         return (Math.max(MIN_BYTES, budgetBytes) - PROCESS_BYTES) / 100 * HEAP_PERCENT;
     }
 
-    /** The limit on direct memory that a JVM with this budget is started with. It lets the row cache fill the pool. */
+    /** The limit on direct memory that a JVM with this budget is started with. The largest row cache follows from it. */
     public static long directLimit(long budgetBytes) {
         return Math.max(MIN_BYTES, budgetBytes) / 4 * 5;
     }
@@ -206,8 +206,8 @@ public record MemoryBudget(long bytes, long heapBytes, long writeBufferBytes, lo
     }
 
     /**
-     * The row cache's share of direct memory. The rest is needed for loading and for a store that replaces the current
-     * one.
+     * The largest row cache under a limit on direct memory. The JVM does not apply that limit to {@link NativeMemory}, so this
+     * method does. The rest is needed for loading and for a store that replaces the current one.
      */
     public static long maxRowCacheBytes(long directBytes) {
         return directBytes / 5 * 3;

@@ -1,13 +1,22 @@
 package io.cairn.engine.budget;
 
+import io.cairn.platform.time.Stopwatch;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.LongSupplier;
 
 /**
- * The off-heap memory that the caches share with network buffers, checkpoints and bulk loads. The pool allocates and
- * refuses nothing. It adds up what its users hold, and the row cache has the rest.
+ * The off-heap memory that the caches and the summaries of the keys share with network buffers, checkpoints and bulk loads.
+ * The pool allocates and refuses nothing. It has two kinds of users:
+ *
+ * <ul>
+ *   <li>The holder of a {@link Lease} takes what it needs, and the pool only counts that.
+ *   <li>A {@link PoolMember} gets a {@link Share} of the rest, which {@link Claim#divide} computes.
+ * </ul>
+ *
+ * <p>Shares shrink before others grow, so a division never overcommits the pool. A lease can do so, because the caches keep
+ * their minimum in any case, and so can a user that grows between two divisions.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -19,16 +28,23 @@ public final class MemoryPool {
         void close();
     }
 
+    /** The divisor of the pool size that gives a negligible size. */
+    private static final int NEGLIGIBLE_PART = 32;
+
     private final long bytes;
+
+    /** Guarded by this. */
     private final List<LongSupplier> users = new ArrayList<>();
-    private final List<Runnable> yielders = new CopyOnWriteArrayList<>();
+
+    /** Guarded by itself. A division holds this lock throughout, and takes it before the pool's monitor. */
+    private final List<Share> shares = new ArrayList<>();
 
     /** Creates a pool of the given size. */
     public MemoryPool(long bytes) {
         this.bytes = bytes;
     }
 
-    /** Creates a pool in which the row cache never yields. */
+    /** Creates a pool in which every member gets its maximum. */
     public static MemoryPool unlimited() {
         return new MemoryPool(Long.MAX_VALUE);
     }
@@ -43,8 +59,20 @@ public final class MemoryPool {
         return bytes < Long.MAX_VALUE;
     }
 
+    /** A size that is too small to be worth a scan of the keys. */
+    public long negligibleBytes() {
+        return bytes / NEGLIGIBLE_PART;
+    }
+
     /** The memory that no user holds; negative if the pool is overcommitted. */
-    public synchronized long freeBytes() {
+    public long freeBytes() {
+        synchronized (shares) {
+            return unleasedBytes()
+                    - shares.stream().mapToLong(share -> share.member.bytes()).sum();
+        }
+    }
+
+    private synchronized long unleasedBytes() {
         long free = bytes;
         for (LongSupplier user : users) {
             free -= user.getAsLong();
@@ -62,21 +90,95 @@ public final class MemoryPool {
         users.remove(user);
     }
 
-    /** Registers memory that the caller is about to allocate, and waits until the row cache has made room for it. */
+    /** Registers memory that the caller is about to allocate, and waits until the members have made room for it. */
     public Lease lease(long leasedBytes) {
         Lease lease = count(() -> leasedBytes);
-        makeRoom();
+        divide();
         return lease;
     }
 
-    /** Waits until the row cache has made room for a user that has grown. */
-    public void makeRoom() {
-        yielders.forEach(Runnable::run);
+    /** Adds a member, and gives it its first share. */
+    public Share join(PoolMember.Kind kind, PoolMember member) {
+        Share share = new Share(kind, member, negligibleBytes(), this::leave);
+        synchronized (shares) {
+            shares.add(share);
+            shares.sort(Comparator.comparing(each -> each.kind));
+        }
+        divide();
+        return share;
     }
 
-    /** Registers a task that releases memory if the pool is overcommitted. */
-    public Lease yielding(Runnable task) {
-        yielders.add(task);
-        return () -> yielders.remove(task);
+    private void leave(Share share) {
+        synchronized (shares) {
+            shares.remove(share);
+        }
+    }
+
+    /** The size that a member could have if all others had only their minimum. */
+    public long roomBytes(Share of) {
+        synchronized (shares) {
+            return unleasedBytes()
+                    - shares.stream()
+                            .filter(other -> other != of)
+                            .mapToLong(other -> other.member.claim().minBytes())
+                            .sum();
+        }
+    }
+
+    /** Divides the memory by the current claims, and waits until the members have been resized. */
+    public void divide() {
+        synchronized (shares) {
+            divide(Stopwatch.nanos());
+        }
+    }
+
+    void divide(long nowNanos) {
+        synchronized (shares) {
+            long available = unleasedBytes();
+            setTargets(available, nowNanos);
+            shrink(available);
+            long free = available;
+            for (Share share : shares) {
+                free -= share.committedBytes();
+            }
+            for (Share share : shares) {
+                free -= share.grow(free);
+            }
+        }
+    }
+
+    /** The first division is the ideal one. The second divides what is left beside the steady shares. */
+    private void setTargets(long available, long nowNanos) {
+        List<Claim> claims = new ArrayList<>();
+        shares.forEach(share -> claims.add(share.member.claim()));
+        long[] ideal = Claim.divide(available, claims);
+        for (int i = 0; i < ideal.length; i++) {
+            if (shares.get(i).kind.isScanned()) {
+                claims.set(i, Claim.exactly(shares.get(i).steadyBytes(claims.get(i), ideal[i], nowNanos)));
+            }
+        }
+        long[] targets = Claim.divide(available, claims);
+        for (int i = 0; i < targets.length; i++) {
+            shares.get(i).targetBytes = targets[i];
+        }
+    }
+
+    /** The row caches come last. They get the unclaimed memory, and make up for a member that cannot shrink at once. */
+    private void shrink(long available) {
+        List<Share> rowCaches = new ArrayList<>(); // there are two while one store replaces another
+        long rest = available;
+        for (Share share : shares) {
+            if (share.kind == PoolMember.Kind.ROW_CACHE) {
+                rowCaches.add(share);
+                rest -= share.targetBytes;
+            } else {
+                share.shrink();
+                rest -= Math.max(share.targetBytes, share.member.bytes());
+            }
+        }
+        for (Share share : rowCaches) {
+            share.targetBytes = Math.max(0, share.targetBytes + rest / rowCaches.size());
+            share.shrink();
+        }
     }
 }

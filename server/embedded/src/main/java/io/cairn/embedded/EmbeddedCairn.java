@@ -40,8 +40,7 @@ import org.jspecify.annotations.Nullable;
  * {@code jdk.tls.rejectClientInitiatedRenegotiation}. Loading a certificate that the JDK rejects makes Bouncy Castle
  * accept empty issuers in the whole JVM.
  *
- * <p>The server calls {@code System.gc()} to free direct memory when a large row cache shrinks or closes, and for
- * {@code MEMORY PURGE}.
+ * <p>The server calls {@code System.gc()} only for {@code MEMORY PURGE}.
  *
  * <p><i>Thread-safe.</i>
  */

@@ -33,7 +33,7 @@ public enum Switch {
     VALUE_FIRST_PERCENT("cairn.value.first.percent", 85),
     /** When a store that exceeds its row cache has a head table: with 0 never, with 1 if overwrites need it, with 2 always. */
     HEAD_TABLE("cairn.head.table", 1),
-    /** The most memory for that table, whatever the memory pool has. With 0, it takes what it is worth from the pool. */
+    /** The memory that this table claims, however few reads it saves. With 0, it competes with the caches. */
     HEAD_TABLE_BYTES("cairn.head.table.bytes", 0),
     /** The unit in which it takes memory: a power of two, and at least 128. */
     HEAD_SEGMENT_BYTES("cairn.head.segment.bytes", 1 << 20),

@@ -85,6 +85,11 @@ final class CacheMemory {
         return maxSegments;
     }
 
+    /** The unit in which memory is allocated and freed. */
+    int chunkBytes() {
+        return chunkBytes;
+    }
+
     /** The memory that is allocated. */
     long bytes() {
         return bytes;

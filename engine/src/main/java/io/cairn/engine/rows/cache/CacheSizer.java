@@ -1,26 +1,27 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.engine.budget.Claim;
 import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.budget.PoolMember;
+import io.cairn.engine.budget.RecentCount;
+import io.cairn.engine.budget.Share;
 import io.cairn.platform.threads.Threads;
 import io.cairn.platform.time.Stopwatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.function.LongSupplier;
 
 /**
- * Keeps the row cache within what the other users of the {@link MemoryPool} leave, and allocates its memory in advance.
+ * The row cache as a member of the {@link MemoryPool}. Its thread has the pool divided periodically, and allocates the
+ * cache's memory in advance.
  *
  * <p><i>Thread-safe.</i>
  */
-final class CacheSizer {
+final class CacheSizer implements PoolMember {
     private static final long PERIOD_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    /** The divisors of the pool size that give the least size, the tolerated excess and the growth per period. */
-    private static final int MIN_SHARE = 8;
-
-    private static final int TOLERANCE_SHARE = 32;
-    private static final int GROWTH_SHARE = 256;
+    /** The divisor of the pool size that gives the minimum, and the room for growth that the cache claims. */
+    private static final int MIN_PART = 8;
 
     /** The smallest cache for which the memory that is allocated in advance is a small fraction. */
     private static final long PREALLOCATION_THRESHOLD_BYTES = 256L << 20;
@@ -29,19 +30,22 @@ final class CacheSizer {
     private final boolean preallocates;
     private final CacheMemory memory;
     private final MemoryPool pool;
-    private final MemoryPool.Lease counted;
-    private final MemoryPool.Lease yielding;
+    private final long maxBytes;
+    private final LongSupplier savedReads;
+    private final RecentCount recent = new RecentCount(0);
+    private final Share share;
     private final Thread thread = Threads.daemon("cache-memory", this::run);
     private volatile boolean isClosed;
+    private boolean hasShrunk; // guarded by the pool's lock
 
-    CacheSizer(RowRing rows, CacheMemory memory, long maxBytes, MemoryPool pool) {
+    CacheSizer(RowRing rows, CacheMemory memory, long maxBytes, MemoryPool pool, LongSupplier savedReads) {
         this.preallocates = maxBytes >= PREALLOCATION_THRESHOLD_BYTES;
         this.rows = rows;
         this.memory = memory;
         this.pool = pool;
-        this.counted = pool.count(memory::bytes);
-        memory.limitBytes(availableBytes());
-        this.yielding = pool.yielding(this::shrink);
+        this.maxBytes = maxBytes;
+        this.savedReads = savedReads;
+        this.share = pool.join(Kind.ROW_CACHE, this);
         if (preallocates) {
             rows.whenGrown(() -> LockSupport.unpark(thread));
         }
@@ -60,7 +64,7 @@ final class CacheSizer {
             long nowNanos = Stopwatch.nanos();
             if (nowNanos - dueNanos >= 0) {
                 dueNanos = nowNanos + PERIOD_NANOS;
-                adjust();
+                pool.divide();
             }
             if (preallocates) {
                 memory.prepare();
@@ -69,46 +73,39 @@ final class CacheSizer {
         }
     }
 
-    /** Lets the cache take all that is free at once, because the store that it replaces has been closed. */
-    synchronized void takeFreeMemory() {
-        memory.limitBytes(availableBytes());
+    @Override
+    public long bytes() {
+        return memory.bytes();
     }
 
-    /** The work of one period. */
-    synchronized void adjust() {
-        if (pool.isLimited()) {
-            memory.limitBytes(memory.limitBytes() + pool.bytes() / GROWTH_SHARE);
-            shrink();
-        }
+    @Override
+    public Claim claim() {
+        long minBytes = pool.bytes() / MIN_PART;
+        return new Claim(minBytes, Math.min(maxBytes, bytes() + minBytes), recent.update(savedReads.getAsLong()));
     }
 
-    private long availableBytes() {
-        return pool.isLimited()
-                ? Math.max(pool.bytes() / MIN_SHARE, memory.bytes() + pool.freeBytes())
-                : Long.MAX_VALUE;
-    }
-
-    private synchronized void shrink() {
-        long limit = Math.min(memory.limitBytes(), availableBytes());
+    /** After it has shrunk, it grows again only by a large step. A wavering share would otherwise keep reallocating a chunk. */
+    @Override
+    public void resize(long bytes) {
+        hasShrunk &= bytes < bytes() + memory.chunkBytes() + pool.negligibleBytes();
+        long limit = Math.max(pool.bytes() / MIN_PART, hasShrunk ? Math.min(bytes, bytes()) : bytes);
         memory.limitBytes(limit);
-        long before = memory.bytes();
-        if (isClosed || before - limit <= pool.bytes() / TOLERANCE_SHARE) {
-            return;
+        if (memory.bytes() > limit) {
+            hasShrunk = true;
+            memory.releaseReady();
         }
-        memory.releaseReady();
         while (memory.bytes() > limit && rows.releaseSegment()) {
             Thread.onSpinWait(); // each round takes the lock again, so that commits continue
         }
     }
 
     /** Stops the thread, and frees the rows. */
-    synchronized void close() {
+    void close() {
         isClosed = true;
         LockSupport.unpark(thread);
-        yielding.close();
+        share.close();
         memory.limitBytes(0);
         memory.releaseReady();
         rows.clear();
-        counted.close();
     }
 }

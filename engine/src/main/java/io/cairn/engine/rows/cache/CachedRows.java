@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.cache;
 
 import io.cairn.engine.budget.MemoryPool;
+import java.util.Arrays;
 import java.util.Map;
 
 /**
@@ -39,7 +40,12 @@ public final class CachedRows implements AutoCloseable {
         for (RowCache.Kind kind : KINDS) {
             caches[kind.ordinal()] = new RowCache(kind, ring, values, collections::find);
         }
-        this.sizer = new CacheSizer(ring, memory, maxBytes, pool);
+        this.sizer = new CacheSizer(ring, memory, maxBytes, pool, this::savedReads);
+    }
+
+    private long savedReads() {
+        return collections.savedReads()
+                + Arrays.stream(caches).mapToLong(RowCache::savedReads).sum();
     }
 
     /** The cache of one kind of rows. */
@@ -50,11 +56,6 @@ public final class CachedRows implements AutoCloseable {
     /** The cache of whole collections. */
     public CollectionCache collections() {
         return collections;
-    }
-
-    /** The memory that the cache holds. */
-    public long bytes() {
-        return memory.bytes();
     }
 
     /** The size to which the cache can currently grow. */
@@ -76,15 +77,6 @@ public final class CachedRows implements AutoCloseable {
     /** Returns what {@link #storeFits(boolean)} has last recorded. */
     public boolean storeFits() {
         return values.storeFits();
-    }
-
-    /** Raises the capacity to what the pool has free now, instead of gradually. */
-    public void takeFreeMemory() {
-        sizer.takeFreeMemory();
-    }
-
-    CacheSizer sizer() {
-        return sizer;
     }
 
     /** The approximate number of rows. */
@@ -120,7 +112,7 @@ public final class CachedRows implements AutoCloseable {
         collections.stats(stats, capacityBytes());
     }
 
-    /** Leaves the pool. The cache can still be used. */
+    /** Leaves the pool, and frees the rows. The cache can still be used. */
     @Override
     public void close() {
         sizer.close();

@@ -282,6 +282,11 @@ public final class CollectionCache implements CommitListener {
         stamps.lazySet(at, stamps.get(at) + 1);
     }
 
+    /** An estimate of the disk reads that hits have saved. A missed collection is usually prefetched, and then found. */
+    long savedReads() {
+        return hits.sum() - misses.sum();
+    }
+
     void stats(Map<String, Long> stats, long capacityBytes) {
         stats.put("collection_cache_hits", hits.sum());
         stats.put("collection_cache_misses", misses.sum());

@@ -95,27 +95,21 @@ final class BlockCache implements AutoCloseable {
         }
     }
 
-    /**
-     * Divides memory among the rings, given the size of the filters and indexes of all live files.
-     *
-     * @param maxShortRowBytes what the head table leaves to the blocks of short rows
-     */
-    void limit(long bytes, long partitionBytes, long maxShortRowBytes) {
+    /** The memory that it needs for filters and indexes of the given size, and for the recent blocks. */
+    static long minBytes(long partitionBytes) {
+        return partitionRingBytes(partitionBytes) + MIN_RECENT_BYTES;
+    }
+
+    private static long partitionRingBytes(long partitionBytes) {
+        return (long) (PARTITION_ROOM * partitionBytes) + 2 * MIN_RECENT_BYTES;
+    }
+
+    /** Divides memory among the rings, given the size of the filters and indexes of all live files. */
+    void limit(long bytes, long partitionBytes) {
         long kept = bytes - recentBytes(bytes);
         recent.limit(recentBytes(bytes));
-        partitions.limit(Math.min(kept, (long) (PARTITION_ROOM * partitionBytes) + 2 * MIN_RECENT_BYTES));
-        shortRows.limit(Math.min(maxShortRowBytes, kept - partitions.bytes()));
-    }
-
-    /** Frees blocks of short rows at once, if they take more than this. */
-    void shrinkShortRows(long bytes) {
-        if (shortRows.bytes() > bytes) {
-            shortRows.limit(bytes);
-        }
-    }
-
-    long shortRowBytes() {
-        return shortRows.bytes();
+        partitions.limit(Math.min(kept, partitionRingBytes(partitionBytes)));
+        shortRows.limit(kept - partitions.bytes());
     }
 
     long shortRowHits() {

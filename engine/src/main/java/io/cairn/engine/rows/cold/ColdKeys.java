@@ -73,7 +73,6 @@ public final class ColdKeys {
             WriteBuffer buffer,
             @Nullable RowCache metas,
             Absence absence,
-            PoolUsers neighbours,
             Path directory,
             RocksOptions configured) {
         this.database = database;
@@ -90,7 +89,7 @@ public final class ColdKeys {
                 (metas == null || metas.peek(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) == null)
                         && !buffer.mayContainKey(hash)
                         && !absence.isProved(hash, namespace, key);
-        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, recent, points, neighbours);
+        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, recent);
     }
 
     // ---- single keys
@@ -289,11 +288,6 @@ return lookup.bytes();
         return overwrites;
     }
 
-    /** The memory that the head table holds. */
-    public long headTableBytes() {
-        return overwrites.bytes();
-    }
-
     /** Must be called after RocksDB has received a memtable, and before its rows leave the write buffer. */
     public void flushed(Memtable memtable) {
         PointReader running = points.running();
@@ -336,7 +330,7 @@ return lookup.bytes();
     /** Adds only the statistics about memory. */
     public void memoryStats(Map<String, Long> stats) {
         points.memoryStats(stats);
-        stats.put("head_table_bytes", overwrites.bytes());
+        overwrites.stats(stats);
     }
 
     /** Ends all loads, and waits for the reads in flight. The database must still be open. */

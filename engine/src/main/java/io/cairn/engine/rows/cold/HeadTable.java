@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cold;
 
+import java.util.function.LongSupplier;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.MetaKey;
@@ -22,8 +23,8 @@ import java.util.List;
  *   <li>The entries of a dropped namespace stay, because a namespace is never used again.
  * </ul>
  *
- * <p>{@code UnreadOverwrites} builds the table once overwrites need lookups. It takes memory from the caches as far as
- * it saves more reads per byte than they do ({@code HeadBudget}).
+ * <p>{@code UnreadOverwrites} builds the table once overwrites need lookups. A table that has
+ * less memory than its {@link Shape} needs covers a corresponding part of the keys.
  *
  * <p><i>Thread-safe.</i> Writers hold the monitor, and readers take no lock.
  */
@@ -123,15 +124,15 @@ final class HeadTable {
         return attributes != HeadAttributes.NONE ? attributes : (isMostlyWide ? narrow : wide).find(print);
     }
 
-    /** Adds empty segments up to a size. Both kinds of strings get the same share of what they need. */
-    void growTo(long bytes) {
+    /** Adds empty segments up to a limit, which may change meanwhile. Both kinds of strings get the same share of what they need. */
+    void growTo(LongSupplier bytes) {
         while (growOnce(bytes)) {
             Thread.onSpinWait(); // each segment takes the monitor again, so that flushes continue
         }
     }
 
-    private synchronized boolean growOnce(long bytes) {
-        if (bytes() + shape.segmentBytes > Math.min(bytes, shape.bytes())) {
+    private synchronized boolean growOnce(LongSupplier bytes) {
+        if (bytes() + shape.segmentBytes > Math.min(bytes.getAsLong(), shape.bytes())) {
             return false;
         }
         boolean isNarrowNext = (2L * narrow.allocated() + 1) * shape.wide <= (2L * wide.allocated() + 1) * shape.narrow;
@@ -139,15 +140,13 @@ final class HeadTable {
         return true;
     }
 
-    /** Forgets segments down to a size, and returns the memory that they have held. */
-    synchronized long shrinkTo(long bytes) {
-        long before = bytes();
+    /** Frees segments down to a size. */
+    synchronized void shrinkTo(long bytes) {
         while (bytes() > Math.max(0, bytes)) {
             boolean isNarrowNext =
                     (2L * narrow.allocated() - 1) * shape.wide > (2L * wide.allocated() - 1) * shape.narrow;
             (isNarrowNext ? narrow : wide).shrink();
         }
-        return before - bytes();
     }
 
     /** Accounts for a memtable that RocksDB has received, and that is still part of the write buffer. */

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>Only a flush changes rows, and it publishes the new list of files before its keys leave the write buffer. A
  *       list from before a compaction is still correct.
- *   <li>The reader's blocks take the place of RocksDB's in the memory of the block cache ({@code BlockBudget}).
+ *   <li>The reader's blocks take the place of RocksDB's in the memory of the block cache ({@link BlockCaches}).
  *   <li>Its direct reads would bypass a useful page cache, so it stops when the store has shrunk to half of the memory.
  * </ul>
  *
@@ -42,12 +42,10 @@ final class PointReader implements AutoCloseable {
 
     private static final int MAX_THREADS = 32;
 
-    private final RocksDatabase database;
-    private final PointCounts counts;
     private final LiveTables tables;
     private final OpenTables files;
     private final LentResources lent;
-    private final BlockBudget budget;
+    private final BlockCaches blocks;
     private final BlockCache cache;
     private final FreedMemory freed;
     private final MemoryPool.Lease lease;
@@ -61,14 +59,11 @@ final class PointReader implements AutoCloseable {
      */
     PointReader(RocksDatabase database, boolean readsSectors, PointCounts counts) throws IOException {
         RocksOptions options = database.tuning().options();
-        this.database = database;
-        this.counts = counts;
         this.tables = new LiveTables(database);
         this.lent = new LentResources(database);
         this.files = new OpenTables((int) Math.min(lent.openFiles(), Switch.POINT_OPEN_FILES.value()));
-        this.budget = new BlockBudget(options.blockCacheBytes(), options.maxBlockCacheBytes());
         this.freed = new FreedMemory(options.pool(), CFunction.PROCESS);
-        this.cache = new BlockCache(budget.maxBytes());
+        this.cache = new BlockCache(Math.max(options.blockCacheBytes(), options.maxBlockCacheBytes()));
         // The row cache takes no longer row, and a block ends with the row that exceeds its size.
         int maxRowsBytes = Math.min(BlockRing.MAX_BLOCK_BYTES, 2 * options.blockBytes() + RowCache.TOO_LONG);
 
@@ -77,14 +72,14 @@ final class PointReader implements AutoCloseable {
         int count = (int) Math.min(MAX_THREADS, Math.ceil(cpus * THREADS_PER_CPU));
         PointThread.Shared shared = new PointThread.Shared(
                 cache, files, database.reads(), counts, submissions, maxRowsBytes, readsSectors, count);
-        BlockCache blocks = cache;
-        this.lease = options.pool().count(() -> blocks.bytes() + (long) count * ReadQueue.BYTES);
+        this.lease = options.pool().count(() -> (long) count * ReadQueue.BYTES);
         try {
             while (threads.size() < count) {
                 threads.add(new PointThread("point-read-" + (threads.size() + 1), shared));
             }
+            this.blocks = new BlockCaches(database, lent, cache, counts); // last, so that a failed start resizes nothing
         } catch (IOException | RuntimeException | Error e) {
-            close();
+            release();
             throw e;
         }
         lent.takeOpenFiles();
@@ -123,18 +118,11 @@ final class PointReader implements AutoCloseable {
      * Follows the compactions, and divides the memory for blocks with RocksDB.
      *
      * @param allPartitionBytes the size of the filters and indexes of all column families
-     * @param maxShortRowBytes what the head table leaves to the blocks of short rows
      */
-    void review(long allPartitionBytes, long maxShortRowBytes) {
+    void review(long allPartitionBytes) {
         long ownPartitionBytes = tables.review();
         files.close(table -> !tables.contains(table));
-        BlockBudget.Shares shares =
-                budget.divide(ownPartitionBytes, allPartitionBytes, counts.answered(), database.lookups());
-        long pinnedBytes = lent.limitCache(shares.rocksBytes());
-        cache.limit(
-                Math.min(shares.readerBytes() - pinnedBytes, Switch.POINT_CACHE_BYTES.value()),
-                ownPartitionBytes,
-                maxShortRowBytes);
+        blocks.review(ownPartitionBytes, allPartitionBytes);
         freed.review();
     }
 
@@ -144,16 +132,12 @@ final class PointReader implements AutoCloseable {
         files.close(table -> !tables.contains(table));
     }
 
-    BlockCache blocks() {
-        return cache;
-    }
-
     /** Adds the statistics about memory. */
     void memoryStats(Map<String, Long> stats) {
         long bytes = cache.bytes() + (long) threads.size() * ReadQueue.BYTES;
         stats.put("point_cache_bytes", bytes);
         stats.merge("block_cache_bytes", bytes, Long::sum);
-        stats.merge("block_cache_capacity_bytes", budget.bytes(), Math::max);
+        blocks.stats(stats);
     }
 
     int openFiles() {
@@ -168,6 +152,11 @@ final class PointReader implements AutoCloseable {
     /** Ends all lookups, and waits for the reads in flight. */
     @Override
     public void close() {
+        blocks.close();
+        release();
+    }
+
+    private void release() {
         threads.forEach(PointThread::stop);
         files.close(any -> true);
         lease.close();

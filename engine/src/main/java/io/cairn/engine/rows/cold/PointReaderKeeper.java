@@ -55,7 +55,6 @@ final class PointReaderKeeper {
     // Guarded by this.
     private boolean isClosed;
     private int reviewsUntilRetry;
-    private long maxShortRowBytes = Long.MAX_VALUE;
 
     PointReaderKeeper(RocksDatabase database, Path directory, RocksOptions configured, boolean hasRowCache) {
         this.database = database;
@@ -103,7 +102,7 @@ final class PointReaderKeeper {
             reader = start();
         }
         if (reader != null) {
-            reader.review(partitionBytes, maxShortRowBytes);
+            reader.review(partitionBytes);
             state = PointReaderState.RUNNING;
         }
     }
@@ -157,27 +156,6 @@ final class PointReaderKeeper {
         }
     }
 
-    /** Limits the reader's blocks of short rows, and frees any excess at once. */
-    synchronized void limitShortRows(long bytes) {
-        maxShortRowBytes = bytes;
-        PointReader reader = running;
-        if (reader != null) {
-            reader.blocks().shrinkShortRows(bytes);
-        }
-    }
-
-    /** The memory of those blocks. */
-    long shortRowBytes() {
-        PointReader reader = running;
-        return reader == null ? 0 : reader.blocks().shortRowBytes();
-    }
-
-    /** The reads that they have saved since the reader was started. */
-    long shortRowHits() {
-        PointReader reader = running;
-        return reader == null ? 0 : reader.blocks().shortRowHits();
-    }
-
     void stats(Map<String, Long> stats) {
         counts.stats(stats);
         PointReader reader = running;
@@ -188,6 +166,7 @@ final class PointReaderKeeper {
     void memoryStats(Map<String, Long> stats) {
         PointReader reader = running;
         stats.put("point_cache_bytes", 0L);
+        stats.put("point_cache_share_bytes", 0L);
         if (reader != null) {
             reader.memoryStats(stats);
         }

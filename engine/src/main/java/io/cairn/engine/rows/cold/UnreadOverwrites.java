@@ -1,5 +1,9 @@
 package io.cairn.engine.rows.cold;
 
+import io.cairn.engine.budget.Share;
+import io.cairn.engine.budget.RecentCount;
+import io.cairn.engine.budget.PoolMember;
+import io.cairn.engine.budget.Claim;
 import io.cairn.engine.budget.MemoryPool;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.HeadAttributes;
@@ -17,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Lets strings be overwritten with the attributes in a {@link HeadTable}. It builds that table when the lookups of overwrites
- * have paid for a scan, and gives it the memory that the {@link HeadBudget} allows.
+ * have paid for a scan, and gives it the memory that the {@link MemoryPool} allows.
  *
  * <p>A row cache of a configured size yields no memory, so such a store has no table.
  *
@@ -28,14 +32,17 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class UnreadOverwrites extends KeySummary implements Overwrites {
+final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMember {
     private static final Logger LOG = LoggerFactory.getLogger(UnreadOverwrites.class);
 
     /** The value of {@link Switch#HEAD_TABLE} with which the table does not wait for demand. */
     private static final int ALWAYS = 2;
 
-    /** The divisor of the pool size that gives the least size of the row cache. */
-    private static final int ROW_CACHE_SHARE = 8;
+    /** A scan takes as long as one lookup for every so many keys. */
+    private static final int KEYS_PER_LOOKUP = 256;
+
+    /** The recent overwrites fall below this number a few minutes after the last one. The table is then released. */
+    private static final double IDLE_OVERWRITES = 0.01;
 
     /** A flush waits for the scan to add at most this many keys. */
     private static final int BATCH_KEYS = 1024;
@@ -49,19 +56,18 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
     private final Coldness coldness;
     private final ValueFirstReads valueFirst;
     private final RecentReads recent;
-    private final PointReaderKeeper points;
-    private final PoolUsers neighbours;
     private final MemoryPool pool;
-    private final SummaryMemory memory;
-    private final MemoryPool.Lease yielding;
+    private final Share share;
+    private final RecentCount demand = new RecentCount(0);
     private final LongAdder hits = new LongAdder();
     private final LongAdder misses = new LongAdder();
     private final LongAdder replayed = new LongAdder();
     private volatile @Nullable HeadTable current;
     private volatile long neededBytes;
+    private volatile long claimedBytes; // the full size of the table that is in use, or is about to be built
 
     // Guarded by this.
-    private @Nullable HeadBudget budget;
+    private long unservedAtScan = -1; // negative until the first review
     private long keys;
     private long expiringKeys;
     private double narrowShare = Double.NaN; // of all keys, at the last complete scan
@@ -72,18 +78,13 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
             RocksDatabase database,
             Coldness coldness,
             ValueFirstReads valueFirst,
-            RecentReads recent,
-            PointReaderKeeper points,
-            PoolUsers neighbours) {
+            RecentReads recent) {
         super("the head table", database);
         this.coldness = coldness;
         this.valueFirst = valueFirst;
         this.recent = recent;
-        this.points = points;
-        this.neighbours = neighbours;
         this.pool = database.tuning().options().pool();
-        this.memory = new SummaryMemory(pool, this::bytes, neighbours::rowCacheBytes);
-        this.yielding = pool.yielding(this::yieldMemory);
+        this.share = pool.join(Kind.HEAD_TABLE, this);
     }
 
     // ---- writes
@@ -144,88 +145,70 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
         }
         keys = Math.max(0, allKeys);
         expiringKeys = Math.max(0, allExpiringKeys);
-        try {
-            return round();
-        } finally {
-            memory.settle();
-        }
+        return round();
     }
 
-    /** The first call ignores the events so far, so that recovery causes no scan. */
-    private HeadBudget updatedBudget() {
-        HeadBudget.Counts counts = new HeadBudget.Counts(
-                hits.sum(),
-                misses.sum() + replayed.sum(),
-                neighbours.rowCacheHits(),
-                points.shortRowHits());
-        HeadBudget known = budget == null ? new HeadBudget(counts, Stopwatch.nanos()) : budget;
-        known.update(counts, Stopwatch.nanos());
-        budget = known;
-        return known;
+    /** The overwrites that have needed a lookup, or would have needed one on a primary. */
+    private long unserved() {
+        return misses.sum() + replayed.sum();
     }
 
-    private boolean isWanted(HeadBudget of) {
-        return keys > 0 && (!of.isIdle() || Switch.HEAD_TABLE.value() == ALWAYS);
+    private double recentOverwrites() {
+        return demand.update(hits.sum() + unserved());
+    }
+
+    private boolean isWanted() {
+        return keys > 0 && (recentOverwrites() >= IDLE_OVERWRITES || Switch.HEAD_TABLE.value() == ALWAYS);
     }
 
     @Override
     protected void review() {
-        HeadBudget known = updatedBudget();
-        HeadTable table = current;
-        if (!isWanted(known)) {
+        if (unservedAtScan < 0) {
+            unservedAtScan = unserved(); // the writes that recovery has replayed cause no scan
+        }
+        if (!isWanted()) {
             release();
-            points.limitShortRows(Long.MAX_VALUE);
-            neighbours.keepKeyFilterSmall(false);
             neededBytes = 0;
-        } else if (table != null) {
-            long affordable = claim(known, table.shape());
-            if (table.bytes() - affordable > memory.negligibleBytes()) {
-                memory.discarded(table.shrinkTo(affordable));
-                delayRetry();
-            }
+        } else if (bytes() == 0) {
+            release();
         }
     }
 
     private void release() {
-        memory.discarded(bytes());
+        HeadTable table = current;
         current = null;
+        if (table != null) {
+            table.shrinkTo(0);
+        }
+        claimedBytes = 0;
     }
 
     @Override
     protected @Nullable Scan beginIfDue() {
-        HeadBudget known = budget;
-        if (known == null
-                || !isWanted(known)
-                || !(known.hasPaidForScan(keys) || Switch.HEAD_TABLE.value() == ALWAYS)
-                || !isIntact()) {
+        boolean isScanWorthwhile = (unserved() - unservedAtScan) * KEYS_PER_LOOKUP >= keys;
+        if (!isWanted() || !(isScanWorthwhile || Switch.HEAD_TABLE.value() == ALWAYS) || !isIntact()) {
             return null;
         }
         HeadTable.Shape needed = neededShape();
         neededBytes = needed.bytes();
         HeadTable table = current;
         if (table == null || table.isClogged() || table.shape().isFarFrom(needed)) {
+            release();
             table = new HeadTable(needed);
+            claimedBytes = needed.bytes();
+            pool.divide();
         }
-        long bytes = Math.min(table.shape().bytes(), claim(known, table.shape()));
+        long bytes = share.bytes();
         long moreBytes = bytes - table.bytes();
         boolean isWorthGrowing = moreBytes >= table.shape().segmentBytes()
-                && (bytes == table.shape().bytes()
-                        || moreBytes >= 2 * memory.negligibleBytes()
-                        || Switch.HEAD_TABLE_BYTES.isOn());
+                && (bytes == claim().maxBytes() || moreBytes >= pool.negligibleBytes());
         if (!isWorthGrowing && (isComplete || table.bytes() == 0)) {
             return null;
         }
-        if (table != current) {
-            release();
-            memory.collect();
-            current = table;
-        }
+        current = table;
         isComplete = false;
-        if (isWorthGrowing) {
-            memory.reserve(moreBytes);
-            table.growTo(bytes);
-        }
-        known.scanned();
+        table.growTo(share::bytes);
+        unservedAtScan = unserved();
         return new Filling(table);
     }
 
@@ -306,44 +289,26 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
 
     // ---- memory
 
-    long bytes() {
+    @Override
+    public long bytes() {
         HeadTable table = current;
         return table == null ? 0 : table.bytes();
     }
 
-    /**
-     * Returns how much memory a table may have. If that is too little, it first takes the blocks that save fewer reads, and
-     * asks the key filter for the room that it has kept for further keys.
-     */
-    private long claim(HeadBudget of, HeadTable.Shape shape) {
-        if (Switch.HEAD_TABLE_BYTES.isOn()) {
-            return Switch.HEAD_TABLE_BYTES.value();
-        }
-        long marginBytes = memory.negligibleBytes() / 2; // for users of the pool that grow gradually
-        long rowCacheBytes = marginBytes + Math.max(pool.bytes() / ROW_CACHE_SHARE, of.rowCacheBytes(shape.bytes()));
-        long blockBytes = points.shortRowBytes();
-        long surplus = bytes() + memory.roomBytes() - rowCacheBytes - shape.bytes();
-        if (surplus + blockBytes <= -shape.bytes()) { // the row cache is worth all of it
-            points.limitShortRows(Long.MAX_VALUE);
-        } else {
-            long keptBytes = Math.max(of.blockBytes(shape.bytes()), blockBytes + surplus);
-            points.limitShortRows(keptBytes);
-            if (keptBytes > blockBytes + surplus) {
-                neighbours.keepKeyFilterSmall(true);
-            }
-        }
-        return bytes() + memory.roomBytes() - rowCacheBytes;
+    /** The saved reads are those of the largest table that fits into the pool, because an absent table has saved none. */
+    @Override
+    public Claim claim() {
+        long bytes = claimedBytes;
+        return Switch.HEAD_TABLE_BYTES.isOn()
+                ? Claim.exactly(Math.min(bytes, Switch.HEAD_TABLE_BYTES.value()))
+                : new Claim(0, bytes, recentOverwrites() * Math.min(1, (double) pool.bytes() / Math.max(1, bytes)));
     }
 
-    /** Gives up what another user of the pool needs, and the row cache cannot yield. */
-    private void yieldMemory() {
+    @Override
+    public void resize(long bytes) {
         HeadTable table = current;
-        if (table != null && pool.isLimited()) {
-            long excess = pool.bytes() / ROW_CACHE_SHARE - memory.roomBytes();
-            if (excess > memory.negligibleBytes()) {
-                memory.discarded(table.shrinkTo(table.bytes() - excess));
-                memory.collect();
-            }
+        if (table != null && table.bytes() > bytes) {
+            table.shrinkTo(bytes);
         }
     }
 
@@ -352,6 +317,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
         long hit = hits.sum();
         long missed = misses.sum();
         stats.put("head_table_bytes", bytes());
+        stats.put("head_table_share_bytes", share.bytes());
         stats.put("head_table_needed_bytes", neededBytes);
         stats.put("head_table_hits", hit);
         stats.put("head_table_misses", missed);
@@ -361,9 +327,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites {
 
     void close() {
         endRounds();
-        yielding.close();
         release();
-        memory.settle();
-        memory.close();
+        share.close();
     }
 }

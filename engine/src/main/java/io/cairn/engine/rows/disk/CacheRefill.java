@@ -144,7 +144,7 @@ final class CacheRefill {
     }
 
     private void prepare(CacheWarmer warmer) {
-        cache.takeFreeMemory();
+        database.tuning().options().pool().divide(); // the store that this one replaces may just have been closed
         WarmupPace.awaitTurn(database);
         if (!fitsCompletely()) {
             warmHotRows(warmer);

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -46,6 +47,7 @@ final class KeyFilter {
 
     private final Path directory;
     private final int flushThreads;
+    private final LongAdder proofs = new LongAdder();
 
     // Written under the monitor, which a flush holds throughout.
     private volatile @Nullable BloomBits current;
@@ -67,7 +69,20 @@ final class KeyFilter {
     /** Whether no flush that ended before this call has left the key in RocksDB. False means that this is unknown. */
     boolean provesAbsent(int namespace, byte[] key) {
         BloomBits bits = current;
-        return bits != null && !bits.mayContain(RowHash.wide(namespace, key));
+        boolean isAbsent = bits != null && !bits.mayContain(RowHash.wide(namespace, key));
+        if (isAbsent) {
+            proofs.increment();
+        }
+        return isAbsent;
+    }
+
+    /** The number of times that it has proved a key absent. */
+    long proofs() {
+        return proofs.sum();
+    }
+
+    boolean isBeingBuilt() {
+        return next != null;
     }
 
     /** Touches what {@link #provesAbsent} reads for a key with this {@link RowHash}. The result is meaningless. */

@@ -1,12 +1,15 @@
 package io.cairn.engine.rows.disk;
 
+import io.cairn.engine.budget.Claim;
 import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.budget.PoolMember;
+import io.cairn.engine.budget.RecentCount;
+import io.cairn.engine.budget.Share;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.KeyFilterState;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.RowHash;
 import io.cairn.engine.rows.cold.KeySummary;
-import io.cairn.engine.rows.cold.SummaryMemory;
 import io.cairn.engine.rows.rocks.FamilyFiles;
 import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.SstIngester;
@@ -17,7 +20,6 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,12 +35,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p><i>Thread-safe.</i>
  */
-final class KeyFilterKeeper extends KeySummary {
+final class KeyFilterKeeper extends KeySummary implements PoolMember {
     private static final Logger LOG = LoggerFactory.getLogger(KeyFilterKeeper.class);
     private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    /** The divisor of the pool size that gives the room that a new filter must leave. */
-    private static final int MARGIN_SHARE = 16;
 
     /** On average, the properties of at most about this many files are read per period. */
     private static final int FILES_PER_PERIOD = 50;
@@ -50,10 +49,11 @@ final class KeyFilterKeeper extends KeySummary {
     private final SstIngester files;
     private final Path directory;
     private final MemoryPool pool;
-    private final SummaryMemory memory;
-    private final MemoryPool.Lease yielding;
+    private final KeyFilterSizes sizes;
+    private final Share share;
+    private final RecentCount proofs = new RecentCount(0);
     private final Thread thread = Threads.daemon("key-filter", this::run);
-    private volatile KeyFilterSizes sizes;
+    private volatile @Nullable Claim requested; // while a filter is about to be allocated
     private volatile boolean isBuilding;
 
     // Guarded by this.
@@ -63,9 +63,7 @@ final class KeyFilterKeeper extends KeySummary {
     private FamilyFiles metaFiles = FamilyFiles.UNKNOWN;
     private long listedNanos = Stopwatch.nanos();
 
-    /** @param yieldingBytes returns the memory that the row cache and the head table hold, and would yield to the filter */
-    KeyFilterKeeper(
-            KeyFilter filter, RocksDatabase database, SstIngester files, Path directory, LongSupplier yieldingBytes) {
+    KeyFilterKeeper(KeyFilter filter, RocksDatabase database, SstIngester files, Path directory) {
         super("the key filter", database);
         this.filter = filter;
         this.files = files;
@@ -76,8 +74,7 @@ final class KeyFilterKeeper extends KeySummary {
             buildEmpty();
         }
         this.isBuilding = sizes.fits(0);
-        this.memory = new SummaryMemory(pool, filter::bytes, yieldingBytes);
-        this.yielding = pool.yielding(() -> LockSupport.unpark(thread));
+        this.share = pool.join(Kind.KEY_FILTER, this);
     }
 
     private void buildEmpty() {
@@ -111,11 +108,11 @@ final class KeyFilterKeeper extends KeySummary {
     void maintain() {
         try {
             while (round()) {
-                memory.settle(); // the filter that is being built has been allocated
+                requested = null; // the filter that is being built has been allocated
             }
         } finally {
             isBuilding = false;
-            memory.settle();
+            requested = null;
         }
     }
 
@@ -126,11 +123,6 @@ final class KeyFilterKeeper extends KeySummary {
         filter.deleteFiles();
     }
 
-    /** Sets whether the filter does without room for further keys. A much larger one is then rebuilt. */
-    void keepSmall(boolean isSmall) {
-        sizes = KeyFilterSizes.of(database.tuning().options()).small(isSmall);
-    }
-
     @Override
     protected void review() {
         if (isScanning()) {
@@ -138,7 +130,7 @@ final class KeyFilterKeeper extends KeySummary {
         }
         if (isCrowdedOut()) {
             LOG.info("releasing the key filter until the memory pool has room bytes={}", filter.bytes());
-            release();
+            filter.release();
             delayRetry();
         }
         discardIfUseless();
@@ -165,7 +157,7 @@ final class KeyFilterKeeper extends KeySummary {
                     "discarding the key filter, which has too many keys keys={} bytes={}",
                     filter.entries(),
                     filter.bytes());
-            release();
+            filter.release();
             filter.deleteFiles();
         } else if (!filter.isReady()
                 && (filter.savedBytes() > sizes.maxBytes() || filter.logBytes() > 2 * filter.savedBytes())) {
@@ -175,31 +167,36 @@ final class KeyFilterKeeper extends KeySummary {
 
     private @Nullable Scan loadOrBuildIfDue() {
         if (!filter.isReady() && filter.savedBytes() > 0) {
-            if (reserve(filter.savedBytes())) {
+            if (filter.savedBytes() <= roomBytes()) {
+                reserve(filter.savedBytes(), filter.savedBytes());
                 filter.load(sizes.maxBytes());
             }
             return null;
         }
-        if (!isIntact()
-                || (filter.isReady() && !hasPurgedKeys && !sizes.isRebuildDue(filter.bytes(), filter.entries(), 0))) {
+        boolean isSqueezed = claim().minBytes() < filter.bytes() && share.bytes() < filter.bytes();
+        boolean isOptional = filter.isReady() && !hasPurgedKeys && !isSqueezed;
+        if (!isIntact() || (isOptional && !sizes.isRebuildDue(filter.bytes(), filter.entries(), 0))) {
             return null; // the number of keys makes no difference
         }
         long estimate = estimatedKeys() + uncountedKeys;
         long keys = filter.isReady() ? Math.min(estimate, filter.entries()) : estimate;
-        boolean isDue = (filter.isReady() && !hasPurgedKeys)
+        long roomBytes = roomBytes();
+        KeyFilterSizes affordable = sizes.within(roomBytes);
+        boolean isDue = isOptional
                 ? sizes.isRebuildDue(filter.bytes(), filter.entries(), keys)
-                : sizes.fits(keys);
-        long bytes = sizes.bytesFor(keys);
-        if (isDue && hasRoom(bytes - filter.bytes())) {
-            isBuilding = true;
-            if (!hasRoom(bytes)) {
-                release();
-            }
-            if (reserve(bytes)) {
-                return new Build(bytes);
-            }
+                        && affordable.isRebuildDue(filter.bytes(), filter.entries(), keys)
+                : affordable.fits(keys);
+        if (!isDue) {
+            return null;
         }
-        return null;
+        // A full filter grows by at least a quarter, which limits the number of scans.
+        long minBytes = Math.max(tightBytes(keys), isOptional ? filter.bytes() / 4 * 5 : 0);
+        long maxBytes = isSqueezed ? affordable.limited(minBytes) : affordable.bytesFor(keys);
+        isBuilding = true;
+        if (filter.bytes() + maxBytes > roomBytes) {
+            filter.release();
+        }
+        return new Build(affordable.limited(reserve(Math.min(minBytes, maxBytes), maxBytes)));
     }
 
     /** Adds up all files. RocksDB's own estimate extrapolates from a few, and can be wrong by a large factor. */
@@ -214,7 +211,6 @@ final class KeyFilterKeeper extends KeySummary {
 
     /** The scan that adds all keys in RocksDB to a new filter. */
     private final class Build implements Scan {
-        private final long formerBytes = filter.bytes();
         private final long formerPurges = purges;
         private final long estimate = estimatedKeys();
         private final long[] hashes = new long[BloomBits.BATCH_HASHES];
@@ -249,7 +245,6 @@ final class KeyFilterKeeper extends KeySummary {
         @Override
         public void ended(boolean isComplete) throws IOException {
             filter.endBuild(isComplete);
-            memory.discarded(isComplete ? formerBytes : into.bytes());
             if (isComplete) {
                 hasPurgedKeys = purges != formerPurges;
                 LOG.debug("built the key filter keys={} bytes={}", filter.entries(), into.bytes());
@@ -273,35 +268,62 @@ final class KeyFilterKeeper extends KeySummary {
 
     // ---- memory
 
-    private boolean isNegligible(long bytes) {
-        return bytes <= memory.negligibleBytes();
+    @Override
+    public long bytes() {
+        return filter.bytes();
+    }
+
+    /** It offers to give up its room for further keys only if that is a third of its size. */
+    @Override
+    public Claim claim() {
+        double savedReads = proofs.update(filter.proofs());
+        Claim request = requested;
+        if (request != null) {
+            return new Claim(request.minBytes(), request.maxBytes(), savedReads);
+        }
+        long bytes = filter.bytes();
+        long tightBytes = tightBytes(filter.entries());
+        return new Claim(tightBytes <= bytes / 3 * 2 && !filter.isBeingBuilt() ? tightBytes : bytes, bytes, savedReads);
+    }
+
+    private long tightBytes(long keys) {
+        return Math.max(sizes.tightBytesFor(keys), pool.negligibleBytes());
+    }
+
+    /** Only the keeper's thread can free the filter, because that waits for a flush. */
+    @Override
+    public void resize(long bytes) {
+        if (isBelowMinimum(bytes)) {
+            LockSupport.unpark(thread);
+        }
+    }
+
+    private boolean isBelowMinimum(long bytes) {
+        return filter.bytes() > Math.max(bytes, pool.negligibleBytes()) && bytes < claim().minBytes();
     }
 
     /** The memory of a flush does not count, because it is returned before the filter could be released. */
     private boolean isCrowdedOut() {
-        return !isNegligible(filter.bytes())
-                && memory.roomBytes() < 0
-                && filter.betweenFlushes(() -> memory.roomBytes() < 0);
+        return isBelowMinimum(share.bytes())
+                && filter.betweenFlushes(() -> {
+                    pool.divide();
+                    return isBelowMinimum(share.bytes());
+                });
     }
 
-    private boolean hasRoom(long moreBytes) {
-        return isNegligible(filter.bytes() + moreBytes)
-                || moreBytes + pool.bytes() / MARGIN_SHARE <= memory.roomBytes();
+    private long roomBytes() {
+        return Math.max(pool.roomBytes(share), pool.negligibleBytes());
     }
 
-    /** Makes the others yield the memory for another filter, or returns false if they cannot. */
-    private boolean reserve(long bytes) {
-        if (!hasRoom(bytes)) {
-            return false;
-        }
-        memory.reserve(bytes);
-        return true;
-    }
-
-    private void release() {
-        memory.discarded(filter.bytes());
-        filter.release();
-        memory.collect();
+    /** Has the pool make room for another filter beside the current one, and returns its size. */
+    private long reserve(long minBytes, long maxBytes) {
+        long heldBytes = filter.bytes();
+        requested = new Claim(heldBytes + minBytes, heldBytes + maxBytes, 0);
+        pool.divide();
+        long bytes = Math.clamp(share.bytes() - heldBytes, minBytes, maxBytes);
+        requested = Claim.exactly(heldBytes + bytes);
+        pool.divide();
+        return bytes;
     }
 
     // ---- statistics and closing
@@ -313,6 +335,7 @@ final class KeyFilterKeeper extends KeySummary {
 
     void stats(Map<String, Long> stats) {
         stats.put("key_filter_bytes", filter.bytes());
+        stats.put("key_filter_share_bytes", share.bytes());
         stats.put("key_filter_keys", filter.entries());
         stats.put("key_filter_scans", scans());
     }
@@ -322,11 +345,10 @@ final class KeyFilterKeeper extends KeySummary {
         endRounds();
         LockSupport.unpark(thread);
         Threads.join(thread);
-        yielding.close();
         filter.closeFiles();
         synchronized (this) {
-            release();
+            filter.release();
         }
-        memory.close();
+        share.close();
     }
 }

@@ -14,9 +14,8 @@ import io.cairn.engine.rows.rocks.RocksOptions;
  *
  * @param minBytes the size for an empty store, which has room for the keys of a flush
  * @param maxBytes the largest size, or 0 if the store has no filter
- * @param isSmall whether the filter has hardly any room for further keys, because the head table needs the memory
  */
-record KeyFilterSizes(long minBytes, long maxBytes, boolean isSmall) {
+record KeyFilterSizes(long minBytes, long maxBytes) {
     /** With this many bits per entry, 1 % of the absent keys pass the filter, and it grows if it can. */
     private static final int FULL_BITS = 10;
 
@@ -35,12 +34,9 @@ record KeyFilterSizes(long minBytes, long maxBytes, boolean isSmall) {
     /** A hash selects one of at most this many blocks. */
     private static final long MAX_BLOCKS = 1L << 31;
 
-    KeyFilterSizes(long minBytes, long maxBytes) {
-        this(minBytes, maxBytes, false);
-    }
-
-    KeyFilterSizes small(boolean small) {
-        return new KeyFilterSizes(minBytes, maxBytes, small);
+    /** Returns the sizes for a filter that must fit into the given memory. */
+    KeyFilterSizes within(long bytes) {
+        return new KeyFilterSizes(minBytes, Math.min(maxBytes, bytes));
     }
 
     /** The filter takes its memory from the row cache, and leaves it an eighth of the pool beside a full block cache. */
@@ -65,15 +61,26 @@ record KeyFilterSizes(long minBytes, long maxBytes, boolean isSmall) {
     long bytesFor(long keys) {
         long full = keys * FULL_BITS / Byte.SIZE;
         long small = Math.min(SMALL_GROWTH * full, Math.min(SMALL_BYTES_MAX, maxBytes / 16));
-        long bytes = Math.min(maxBytes, Math.max(minBytes, isSmall ? full + full / 10 : Math.max(2 * full, small)));
-        return Math.min(MAX_BLOCKS, bytes / BloomBits.BLOCK_BYTES) * BloomBits.BLOCK_BYTES;
+        return limited(Math.max(2 * full, small));
+    }
+
+    /** The size of a new filter with little room for further keys, for a pool whose other members save more reads. */
+    long tightBytesFor(long keys) {
+        long full = keys * FULL_BITS / Byte.SIZE;
+        return limited(full + full / 10);
+    }
+
+    /** Returns the nearest size that a filter can have. */
+    long limited(long bytes) {
+        return Math.min(MAX_BLOCKS, Math.min(maxBytes, Math.max(minBytes, bytes)) / BloomBits.BLOCK_BYTES)
+                * BloomBits.BLOCK_BYTES;
     }
 
     /** Whether a filter is full and a new one would be clearly better, or whether a much smaller one would do. */
     boolean isRebuildDue(long bytes, long entries, long keys) {
         boolean isFull = entries * FULL_BITS > bytes * Byte.SIZE;
         boolean improves = bytesFor(keys) >= bytes + bytes / 4 || keys <= entries / 3 * 2;
-        return fits(keys) && ((isFull && improves) || bytesFor(keys) <= (isSmall ? bytes / 3 * 2 : bytes / 2));
+        return fits(keys) && ((isFull && improves) || bytesFor(keys) <= bytes / 2);
     }
 
     static boolean isSaturated(long bytes, long entries) {

@@ -33,7 +33,6 @@ import io.cairn.engine.rows.bulk.NewFiles;
 import io.cairn.engine.rows.cache.CachedRows;
 import io.cairn.engine.rows.cache.RowCache;
 import io.cairn.engine.rows.cold.ColdKeys;
-import io.cairn.engine.rows.cold.PoolUsers;
 import io.cairn.engine.rows.compaction.OptionTuner;
 import io.cairn.engine.rows.compaction.StoreCompactions;
 import io.cairn.engine.rows.rocks.BackgroundErrors;
@@ -154,29 +153,10 @@ public final class RocksRowStore implements DiskStore {
         this.tables = new TableSizes(directory);
         this.stored = new StoredRows(database, buffer, keys, target::gaps);
         this.caches = new StoreCaches(database, compression, buffer, stored, directory, options, writing);
-        this.cold = new ColdKeys(
-                database, buffer, caches.of(Family.META), stored::provesAbsent, new Neighbours(), directory, options);
-        this.keyFilter = new KeyFilterKeeper(
-                keys, database, files, directory, () -> caches.rowCacheBytes() + cold.headTableBytes());
+        this.cold = new ColdKeys(database, buffer, caches.of(Family.META), stored::provesAbsent, directory, options);
+        this.keyFilter = new KeyFilterKeeper(keys, database, files, directory);
         this.reader = new RowReader(database, buffer, stored, caches, cold, options);
         target.afterFlush(cold::flushed);
-    }
-
-    private final class Neighbours implements PoolUsers {
-        @Override
-        public long rowCacheBytes() {
-            return caches.rowCacheBytes();
-        }
-
-        @Override
-        public long rowCacheHits() {
-            return caches.rowCacheHits();
-        }
-
-        @Override
-        public void keepKeyFilterSmall(boolean isSmall) {
-            keyFilter.keepSmall(isSmall);
-        }
     }
 
     /**

@@ -23,8 +23,6 @@ import io.cairn.engine.rows.rocks.RocksDatabase;
 import io.cairn.engine.rows.rocks.RocksOptions;
 import io.cairn.platform.heap.HeapLimit;
 import java.nio.file.Path;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.locks.Lock;
@@ -129,24 +127,6 @@ final class StoreCaches {
     @Nullable
     RangeCache ranges() {
         return ranges;
-    }
-
-    /** The memory that the row cache holds. */
-    long rowCacheBytes() {
-        return rows == null ? 0 : rows.bytes();
-    }
-
-    /** The hits of the row cache so far. A missed element is usually prefetched and then found, which does not count. */
-    long rowCacheHits() {
-        Map<String, Long> counts = new HashMap<>();
-        if (rows != null) {
-            rows.stats(counts);
-        }
-        long hits = metas == null ? 0 : metas.savedReads();
-        for (String cache : List.of("element_cache", "index_cache", "collection_cache")) {
-            hits += counts.getOrDefault(cache + "_hits", 0L) - counts.getOrDefault(cache + "_misses", 0L);
-        }
-        return hits;
     }
 
     RandomKeys randomKeys() {

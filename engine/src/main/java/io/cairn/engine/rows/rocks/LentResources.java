@@ -14,6 +14,7 @@ import java.lang.foreign.SymbolLookup;
 import java.util.Objects;
 import org.rocksdb.Cache;
 import org.rocksdb.MutableDBOptions;
+import org.rocksdb.TickerType;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,14 +67,31 @@ public final class LentResources {
         return address.reinterpret(ADDRESS.byteSize()).get(ADDRESS, 0);
     }
 
-    /** Leaves the cache this much beside its pinned blocks, and returns their size. */
-    public long limitCache(long unpinnedBytes) {
-        long[] pinnedBytes = new long[1];
-        database.whileOpen(() -> pinnedBytes[0] = database.tuning().cache().getPinnedUsage());
+    /** Sets whether the caller reports the {@link #cacheBytes} to the memory pool, instead of the database. */
+    public void lendCache(boolean isLent) {
+        database.tuning().lendCache(isLent);
+    }
+
+    /** The memory that the cache holds. The database must be open, as for the next two methods. */
+    public long cacheBytes() {
+        return database.tuning().cache().getUsage();
+    }
+
+    /** The part of that memory which the cache cannot evict. */
+    public long pinnedBytes() {
+        return database.tuning().cache().getPinnedUsage();
+    }
+
+    /** The number of data blocks that have been found in the cache. */
+    public long cacheHits() {
+        return database.tuning().statistics().getTickerCount(TickerType.BLOCK_CACHE_DATA_HIT);
+    }
+
+    /** Sets the capacity of the cache, unless a repair holds it. */
+    public void limitCache(long bytes) {
         if (!database.isCacheHeld()) {
-            set(unpinnedBytes + pinnedBytes[0]);
+            set(bytes);
         }
-        return pinnedBytes[0];
     }
 
     /** The number of files that the point reader may keep open. Without a limit of its own, the database loses none. */

@@ -149,6 +149,8 @@ public final class RocksTuning implements AutoCloseable {
     private final DBOptions database;
     private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
 
+    private volatile boolean isCacheLent;
+
     public RocksTuning(RocksOptions options, Purpose purpose) {
         RocksLibrary.load();
         this.options = options;
@@ -160,7 +162,7 @@ public final class RocksTuning implements AutoCloseable {
                 && COMPRESSION_OPTIONS.stream().noneMatch(new OptionString(options.familyOptions())::has);
         long cacheBytes = purpose == Purpose.LIVE ? options.blockCacheBytes() : CHECKPOINT_CACHE_BYTES;
         this.cache = own(blockCache(Math.min(cacheBytes, options.blockCacheBytes())));
-        own(options.pool().count(cache::getUsage));
+        own(options.pool().count(() -> isCacheLent ? 0 : cache.getUsage()));
         if (purpose == Purpose.BULK_LOAD) {
             own(options.pool().lease(options.workBytes()));
         }
@@ -366,6 +368,11 @@ public final class RocksTuning implements AutoCloseable {
 
     public RocksOptions options() {
         return options;
+    }
+
+    /** Sets whether the point reader reports the memory of the block cache to the pool, together with its own. */
+    void lendCache(boolean isLent) {
+        isCacheLent = isLent;
     }
 
     Cache cache() {

@@ -82,9 +82,7 @@ class CachedRowsTest {
         assertTrue(pool.freeBytes() >= 0, "free: " + pool.freeBytes());
 
         load.close();
-        for (int period = 0; period < 256; period++) {
-            rows.sizer().adjust();
-        }
+        pool.divide();
         read(metas, ROWS, 2 * ROWS);
         assertTrue(memory.bytes() > BYTES * 3L / 4, "allocated: " + memory.bytes());
     }
@@ -111,14 +109,29 @@ class CachedRowsTest {
         read(metas, 0, ROWS);
 
         network.set(BYTES / 2);
-        rows.sizer().adjust();
+        pool.divide();
         assertTrue(pool.freeBytes() >= 0, "free: " + pool.freeBytes());
 
         network.set(2L * BYTES);
-        rows.sizer().adjust();
+        pool.divide();
         assertEquals(BYTES / 8, rows.capacityBytes());
         read(metas, 0, 500);
         assertEquals(0, read(metas, 0, 500));
+    }
+
+    @Test
+    void aWaveringShareDoesNotReallocateMemory() {
+        AtomicLong network = new AtomicLong(BYTES / 2);
+        pool.count(network::get);
+        pool.divide();
+        read(metas, 0, ROWS);
+        network.set(BYTES - memory.bytes() + 1);
+        pool.divide();
+        long shrunkBytes = memory.bytes();
+        network.decrementAndGet();
+        pool.divide();
+        read(elements, 0, ROWS / 4);
+        assertEquals(shrunkBytes, memory.bytes());
     }
 
     @Test
@@ -167,7 +180,7 @@ class CachedRowsTest {
             for (int round = 0; round < 3; round++) {
                 read(elements, 0, ROWS);
                 pool.lease(BYTES / 2).close();
-                memory.limitBytes(BYTES);
+                pool.divide();
             }
         } finally {
             done.set(true);

@@ -1,10 +1,7 @@
 package io.cairn.engine.rows.cold;
 
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.FutureTask;
 import static io.cairn.engine.entry.ByteText.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
@@ -14,7 +11,8 @@ import io.cairn.engine.keyspace.hint.OldString;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.SplitRow;
 import java.util.Arrays;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 /** The parts of the head table that need no store. */
@@ -84,12 +82,14 @@ class HeadTableTest {
         Fingerprints.Print key = new Fingerprints().of(bytes("key"));
         HeadSlots slots = new HeadSlots(true, 1, 128);
         AtomicBoolean isDone = new AtomicBoolean();
-        FutureTask<?> reader = new FutureTask<>(() -> {
-            while (!isDone.get()) {
-                long attributes = slots.find(key);
-                assertTrue(attributes == 7 || attributes == HeadAttributes.NONE);
-            }
-        }, null);
+        FutureTask<?> reader = new FutureTask<>(
+                () -> {
+                    while (!isDone.get()) {
+                        long attributes = slots.find(key);
+                        assertTrue(attributes == 7 || attributes == HeadAttributes.NONE);
+                    }
+                },
+                null);
         new Thread(reader).start();
         try {
             for (int round = 0; round < 300; round++) {
@@ -107,27 +107,9 @@ class HeadTableTest {
     void takesAndYieldsAnyShareOfItsMemory() {
         HeadTable table = new HeadTable(new HeadTable.Shape(7, 2, 128));
         for (int segments : new int[] {1, 9, 4, 5, 0, 20, 0}) {
-            table.growTo(segments * 128L);
+            table.growTo(() -> segments * 128L);
             table.shrinkTo(segments * 128L);
             assertEquals(Math.min(9, segments) * 128L, table.bytes());
         }
-    }
-
-    @Test
-    void aCacheKeepsItsMemoryWhileItSavesMoreReadsPerByte() {
-        HeadBudget budget = new HeadBudget(new HeadBudget.Counts(0, 500, 0, 0), 0);
-        assertTrue(budget.isIdle());
-        assertFalse(budget.hasPaidForScan(1));
-
-        budget.update(new HeadBudget.Counts(600, 900, 9000, 50), 0);
-        assertEquals(9000, budget.rowCacheBytes(1000));
-        assertEquals(50, budget.blockBytes(1000));
-        assertTrue(budget.hasPaidForScan(100_000));
-        assertFalse(budget.hasPaidForScan(200_000));
-
-        budget.update(new HeadBudget.Counts(600, 900, 18_000, 50), TimeUnit.MINUTES.toNanos(2));
-        assertTrue(budget.rowCacheBytes(1000) > 100_000, "only reads have continued");
-        budget.update(new HeadBudget.Counts(600, 900, 18_000, 50), TimeUnit.MINUTES.toNanos(15));
-        assertTrue(budget.isIdle());
     }
 }

@@ -184,8 +184,10 @@ class OverwritesTest {
 
     @Test
     void leavesTheMemoryToARowCacheThatSavesMoreReads() {
-        fill(10, 1 << 20);
-        for (int i = 0; i < 10_000; i++) {
+        fill(10, POOL_BYTES);
+        MemoryPool.Lease others =
+                pool.lease(POOL_BYTES - POOL_BYTES / 8 - (2560 << 10)); // too little for the claims of both
+        for (int i = 0; i < 100; i++) {
             store.meta(hash(0), 0, name(0), ReadMode.DISK);
         }
         missHeads(1, 20);
@@ -194,6 +196,7 @@ class OverwritesTest {
         missHeads(20, KEYS);
         maintain();
         assertTrue(stat("bytes") > 0);
+        others.close();
     }
 
     @Test

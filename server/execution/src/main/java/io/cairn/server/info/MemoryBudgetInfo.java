@@ -49,18 +49,23 @@ public final class MemoryBudgetInfo {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed());
         long blockCache = metrics.getOrDefault("block_cache_bytes", 0L);
         long network = networkBytes();
-        long other = otherBytes.getAsLong()
-                + metrics.getOrDefault("key_filter_bytes", 0L)
-                + metrics.getOrDefault("head_table_bytes", 0L);
-        long blockCapacity = metrics.getOrDefault("block_cache_capacity_bytes", 0L);
+        long other = otherBytes.getAsLong();
+        long keyFilter = metrics.getOrDefault("key_filter_bytes", 0L);
+        long headTable = metrics.getOrDefault("head_table_bytes", 0L);
+        long filterTarget = metrics.getOrDefault("key_filter_share_bytes", 0L);
+        long tableTarget = metrics.getOrDefault("head_table_share_bytes", 0L);
+        long blockTarget =
+                metrics.getOrDefault("block_cache_share_bytes", metrics.getOrDefault("block_cache_capacity_bytes", 0L));
         long rowCapacity = metrics.getOrDefault("row_cache_capacity_bytes", 0L);
         // The targets add up to the budget, so that of the row cache omits what it borrows from the block cache.
-        long rest = Math.max(0, budget.poolBytes() - blockCapacity - network - other);
+        long rest = Math.max(0, budget.poolBytes() - blockTarget - filterTarget - tableTarget - network - other);
         long rowTarget = rowCapacity > budget.poolBytes() ? rowCapacity : Math.min(rowCapacity, rest);
         fields.add("memory_pool_bytes", budget.poolBytes())
-                .add("memory_pool_used", blockCache + rowCache + network + other);
-        share(fields, "block_cache", blockCapacity, blockCache);
+                .add("memory_pool_used", blockCache + rowCache + keyFilter + headTable + network + other);
+        share(fields, "block_cache", blockTarget, blockCache);
         share(fields, "row_cache", rowTarget, rowCache);
+        share(fields, "key_filter", filterTarget, keyFilter);
+        share(fields, "head_table", tableTarget, headTable);
         share(fields, "write_buffer", budget.writeBufferBytes(), metrics.getOrDefault("memtable_bytes", 0L));
         share(fields, "network", network + Math.max(0, rest - rowTarget), network);
     }

@@ -148,7 +148,9 @@ final class CairnMetrics {
         add("cairn_clients_waiting", snapshot.number("clients_waiting_for_heap"), "for", "heap");
         add("cairn_clients_waiting", snapshot.number("blocked_clients"), "for", "clients");
         add("cairn_clients_waiting", snapshot.number("clients_waiting_for_replicas"), "for", "replicas");
-        for (String part : new String[] {"heap", "row_cache", "block_cache", "write_buffer", "network"}) {
+        for (String part :
+                new String[] {"heap", "row_cache", "block_cache", "key_filter", "head_table", "write_buffer", "network"
+                }) {
             add("cairn_memory_used_bytes", snapshot.number("memory_" + part + "_used"), "part", part);
             add("cairn_memory_target_bytes", snapshot.number("memory_" + part + "_target"), "part", part);
         }
