@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the verified, uncompressed bytes of a block are. A thread reuses one instance for all its blocks.
+ * A reference to the verified, uncompressed bytes of an SST block. A thread reuses one instance for all its blocks.
  *
  * <p><i>Confined to that thread.</i>
  */
@@ -49,7 +49,7 @@ final class Block {
         return bytes;
     }
 
-    /** Loads a small block into the CPU caches. These misses overlap, unlike those of a binary search. */
+    /** Loads a small block into the CPU caches. The CPU overlaps these cache misses, but not those of a binary search. */
     void touch() {
         int sum = 0;
         for (int i = at, end = at + bytes; i < end; i += LINE_BYTES) {

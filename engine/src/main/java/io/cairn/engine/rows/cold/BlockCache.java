@@ -13,23 +13,23 @@ import java.util.concurrent.atomic.LongAdder;
 final class BlockCache implements AutoCloseable {
     /** The ring for a block. */
     enum Kind {
-        /** Filters and indexes. They get memory first, and those in use are renewed before they are replaced. */
+        /** Filters and indexes. They get memory first. One that is in use is copied to the end of the ring before it would be evicted. */
         PARTITION,
-        /** Rows so short that a block holds them better than the row cache does. They get the remaining memory. */
+        /** Data blocks whose rows are so short that they take less memory here than in the row cache. They get the remaining memory. */
         SHORT_ROWS,
-        /** All other rows. They stay briefly, and only while clients read neighbouring keys. */
+        /** All other data blocks. They are kept briefly, and only while clients read neighbouring keys. */
         RECENT
     }
 
     private static final int RECENT_PART = 32;
     private static final long MIN_RECENT_BYTES = 2L * BlockRing.CHUNK_BYTES;
 
-    /** With the partitions of deleted files, those of the live ones need this much more, and are then never old. */
+    /** The ring also holds the partitions of deleted files. If it is larger by this factor, live ones rarely have to be copied. */
     private static final double PARTITION_ROOM = 1.5;
 
     private static final int REMEMBERED_BITS = 11;
 
-    /** Each repeated use of a recent block admits this many others. */
+    /** A hit in the ring of recent blocks admits this many new blocks. Without such credit, a block is admitted at its second read. */
     private static final int CREDIT_PER_USE = 16;
 
     private static final int MAX_CREDIT = 256;

@@ -34,12 +34,12 @@ final class BlockRing implements Block.Ring, AutoCloseable {
     private static final int ENTRY_BYTES = 16;
     private static final int SET_BYTES = 4 * ENTRY_BYTES;
 
-    /** There is a set for each typical block, so that few sets overflow. */
+    /** The index has one set of four entries per block of the typical size, so that few sets overflow. */
     private static final int BYTES_PER_SET = 4 << 10;
 
     private static final int MAX_CHUNKS = 1 << 15;
 
-    /** A smaller ring would do little else than renew its blocks. */
+    /** In a smaller ring, blocks that are in use are not copied to the end, because each would be old again at once. */
     private static final int MIN_RENEWING_CHUNKS = 4;
 
     private static final int OLD_PART = 8;

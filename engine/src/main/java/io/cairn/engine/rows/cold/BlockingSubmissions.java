@@ -11,12 +11,12 @@ package io.cairn.engine.rows.cold;
  * <p><i>Guarded by its monitor.</i>
  */
 final class BlockingSubmissions {
-    /** The evidence for a verdict, which a few coincidences cannot provide. */
+    /** Reads count as synchronous only after this many blocking submissions and {@link #MIN_SLEEPS} sleeps, which rules out coincidences. */
     private static final int MIN_BLOCKING = 3;
 
     private static final int MIN_SLEEPS = 32;
 
-    /** After this many other samples, the count starts again. */
+    /** The counts are reset after this many submissions that have not blocked. */
     private static final int WINDOW = 32;
 
     private long blocking;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i>
  */
 public final class ColdKeys {
-    /** Tells from memory that a key does not exist. */
+    /** Proves without I/O that a key does not exist. */
     @FunctionalInterface
     public interface Absence {
         /** Whether a key certainly has no row in META, neither in the write buffer nor in the files. */
@@ -64,7 +64,7 @@ public final class ColdKeys {
     private final AnswerCheck check;
     private final UnreadOverwrites overwrites;
 
-    /** Without a row cache, nothing can be loaded in advance. */
+    /** Null if the store has no row cache, in which case nothing can be prefetched. */
     private final @Nullable RowCache metas;
 
     /** @param configured the options before the database has decided whether its reads are direct */
@@ -99,9 +99,11 @@ public final class ColdKeys {
         return absence.isProved(hash, namespace, key) ? null : read(new WantedKey(namespace, key, false), hash, mode);
     }
 
-    /** Returns the complete meta row of a key of which the row cache has nothing, or only this head. */
+    /** Returns the complete meta row of a key that the row cache lacks, or of which it has only the given head. */
     public byte @Nullable [] complete(int hash, int namespace, byte[] key, byte @Nullable [] head, ReadMode mode) {
-        return head == null && absence.isProved(hash, namespace, key) ? null : read(new WantedKey(namespace, key, true), hash, mode);
+        return head == null && absence.isProved(hash, namespace, key)
+                ? null
+                : read(new WantedKey(namespace, key, true), hash, mode);
     }
 
     private byte @Nullable [] read(WantedKey key, int hash, ReadMode mode) {
@@ -206,7 +208,7 @@ public final class ColdKeys {
         }
     }
 
-    /** The last key of each batch for RocksDB is looked up alone, which samples the latency of the disk. */
+    /** RocksDB loads the keys that the point reader has not. The last key of each MultiGet is read alone, to sample the disk's latency. */
     public long load(List<WantedKey> keys) {
         if (metas == null) {
             return 0;
@@ -259,10 +261,10 @@ public final class ColdKeys {
     private long loadWithRocks(WantedKey key) {
         KeyLookup lookup = KeyLookup.forPrefetch(store, key, RowHash.of(key.namespace(), key.name()));
         if (lookup == null) {
-return 0;
-}
-reader.run(lookup, ReadMode.PREFETCH);
-return lookup.bytes();
+            return 0;
+        }
+        reader.run(lookup, ReadMode.PREFETCH);
+        return lookup.bytes();
     }
 
     // ---- upkeep

@@ -12,8 +12,9 @@ import java.lang.foreign.SymbolLookup;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Returns the free memory of {@code malloc} to the system. The blocks that RocksDB's cache gives up stay there, and the point
- * reader and the row cache, which get that share of the pool, map their memory separately. It would then be resident twice.
+ * Returns the free memory of {@code malloc} to the system. When RocksDB's block cache shrinks, {@code malloc} keeps the
+ * freed pages. The point reader and the row cache, which get that share of the pool, map new pages, so the share would be
+ * resident twice.
  *
  * <p>Trimming blocks other allocations for some milliseconds, and the next flush or compaction must touch new pages. It
  * therefore happens only when the resident memory outside the pool has grown since the last time.

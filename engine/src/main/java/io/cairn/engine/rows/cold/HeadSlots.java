@@ -1,12 +1,11 @@
 package io.cairn.engine.rows.cold;
 
-import java.util.Deque;
-import java.util.ArrayDeque;
 import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.cold.Fingerprints.Print;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A key has two buckets of eight slots in one segment. A segment without memory holds no keys. Readers take no lock: they
- * can miss an entry that is being moved, and the words of two different entries match no key.
+ * can miss an entry that is being moved. If they read the two words of a wide slot from different entries, the XOR matches no key.
  *
  * <p><i>Thread-safe.</i> Only one thread at a time may change it.
  */
@@ -99,7 +98,9 @@ final class HeadSlots {
         int first = firstBucket(print);
         try {
             long attributes = find(segment, first, print.id());
-            return attributes != HeadAttributes.NONE ? attributes : find(segment, otherBucket(first, print.id()), print.id());
+            return attributes != HeadAttributes.NONE
+                    ? attributes
+                    : find(segment, otherBucket(first, print.id()), print.id());
         } catch (IllegalStateException segmentWasFreed) {
             return HeadAttributes.NONE;
         }

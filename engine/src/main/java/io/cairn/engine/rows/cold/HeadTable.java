@@ -1,6 +1,5 @@
 package io.cairn.engine.rows.cold;
 
-import java.util.function.LongSupplier;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.MetaKey;
@@ -10,6 +9,7 @@ import io.cairn.engine.rows.SplitRow;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.cold.Fingerprints.Print;
 import java.util.List;
+import java.util.function.LongSupplier;
 
 /**
  * The {@link HeadAttributes} of strings in RocksDB, under their {@link Fingerprints}.
@@ -18,8 +18,8 @@ import java.util.List;
  *   <li>It may lack any key, and so never proves one absent. Nothing is saved.
  *   <li>An entry is current unless the write buffer has its key, because each flush updates the table before it releases its
  *       memtable.
- *   <li>Scanned rows are added only if no flush has updated the table since their cursor was opened. A flush that the cursor
- *       has missed therefore comes later, and replaces them.
+ *   <li>Scanned rows are added only if no flush has updated the table since their cursor was opened. If the cursor has missed a
+ *       flush, that flush therefore updates the table afterwards, and replaces the outdated entries.
  *   <li>The entries of a dropped namespace stay, because a namespace is never used again.
  * </ul>
  *
@@ -32,7 +32,7 @@ final class HeadTable {
     /** The buckets of this many keys are loaded into the CPU caches together. */
     private static final int TOUCHED_KEYS = 64;
 
-    /** The table is clogged if it refuses this part of its capacity while it is offered twice its capacity. */
+    /** The table is clogged once it has refused an eighth of its capacity, among twice as many keys as it can hold. */
     private static final int REFUSED_PART = 8;
 
     /** The numbers of segments for the strings that are {@link HeadAttributes#PLAIN}, and for the others. */
@@ -111,7 +111,7 @@ final class HeadTable {
         return ((long) narrow.allocated() + wide.allocated()) * shape.segmentBytes;
     }
 
-    /** Whether it refuses many keys, because their kinds have changed or it is full of dropped ones. */
+    /** Whether it refuses many keys, because strings have moved between narrow and wide slots, or dropped keys fill it. */
     boolean isClogged() {
         return isClogged;
     }
@@ -124,7 +124,7 @@ final class HeadTable {
         return attributes != HeadAttributes.NONE ? attributes : (isMostlyWide ? narrow : wide).find(print);
     }
 
-    /** Adds empty segments up to a limit, which may change meanwhile. Both kinds of strings get the same share of what they need. */
+    /** Adds empty segments up to a limit, which may change meanwhile. The narrow and the wide slots grow in proportion. */
     void growTo(LongSupplier bytes) {
         while (growOnce(bytes)) {
             Thread.onSpinWait(); // each segment takes the monitor again, so that flushes continue

@@ -55,7 +55,7 @@ public abstract class KeySummary {
         /** Whether it must be abandoned, because its structure has been released or lacks memory. */
         boolean isObsolete();
 
-        /** Reads rows until the step is over at the latest. Returns the first key that it has not read, or null at the end. */
+        /** Reads rows, and stops when the step is over. Returns the first key that it has not read, or null at the end. */
         byte @Nullable [] read(Step step);
 
         /** Is called once, after the last step. */
@@ -83,7 +83,7 @@ public abstract class KeySummary {
             return isClosed || Stopwatch.nanos() - endNanos >= 0;
         }
 
-        /** Leaves a slow disk to its clients after some rows of META. A scan saves CPU time, and so does not yield that. */
+        /** Pauses after some rows of META while clients wait for a slow disk. It never pauses for the CPU, because its result saves CPU time. */
         public void pauseAfter(int rows) {
             if (database.reads().isSlowAndBusy()) {
                 if (metaRowBytes < 0) {
@@ -113,7 +113,7 @@ public abstract class KeySummary {
         this.database = database;
     }
 
-    /** Releases what is useless, and what the memory pool needs. */
+    /** Releases the structure if it has become useless, or if the memory pool has no room for it. */
     protected abstract void review();
 
     /** Whether its scan runs in every phase. */
@@ -121,7 +121,7 @@ public abstract class KeySummary {
         return false;
     }
 
-    /** Returns the scan that is due, if there is one. Flushes must already update its structure. */
+    /** Returns the scan that is due, if there is one. From this call on, flushes must update the structure that it fills. */
     protected abstract @Nullable Scan beginIfDue() throws IOException;
 
     /** Reviews the summary, and takes a step of its scan. Returns whether another step is due at once. */

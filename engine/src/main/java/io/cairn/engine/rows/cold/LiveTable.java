@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An SST file of META or VALUES. Until its metadata has been read, it only stands for its key range, in which every
- * lookup is declined.
+ * An SST file of META or VALUES. Until its metadata has been read, only its key range is known, and every
+ * lookup in that range is declined.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -30,7 +30,7 @@ final class LiveTable {
     private volatile @Nullable SstLayout layout;
     private volatile boolean isUnsupported;
 
-    /** @param firstAddress the start of a range, as long as the file, that no other table of this store has had */
+    /** @param firstAddress the offset of this file in an address space in which no two files of the store overlap */
     LiveTable(Path path, LiveFile file, long firstAddress) {
         this.path = path;
         this.bytes = file.bytes();
@@ -56,7 +56,7 @@ final class LiveTable {
         return block.end() > bytes ? -1 : firstAddress + block.offset();
     }
 
-    /** Reads the metadata, unless that is done or pointless. After an I/O error, the next call tries again. */
+    /** Reads the metadata, unless it has been read or its format is unsupported. After an I/O error, the next call tries again. */
     void load() {
         if (layout != null || isUnsupported) {
             return;

@@ -14,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the SST files of META and VALUES.
+ * The current list of the SST files of META and VALUES, which lookups use as an immutable {@link View}.
  *
  * <p>Only a flush changes the rows of these column families, and its keys stay in the write buffer until it has called
  * {@link #refresh}. A view that is taken after a key was missed in the write buffer therefore has that key's current rows.
@@ -31,7 +31,7 @@ final class LiveTables {
     /** The time for which a refresh reads the metadata of new files before it publishes them. */
     private static final long REFRESH_NANOS = 50_000_000;
 
-    /** The time for which a review reads that of the remaining ones. */
+    /** The time for which a review reads the metadata that a refresh has left unread. */
     private static final long REVIEW_NANOS = 500_000_000;
 
     /** The sorted runs of both column families, newest first. Each file of level 0 is a run, and so is each other level. */
@@ -111,7 +111,7 @@ final class LiveTables {
         return runs.stream().map(run -> run.toArray(LiveTable[]::new)).toArray(LiveTable[][]::new);
     }
 
-    /** Follows the compactions, and reads metadata that is still missing. Returns the size of all filters and indexes. */
+    /** Lists the files again, and reads metadata that is still missing. Returns the size of all filters and indexes. */
     long review() {
         refresh();
         View view = current;

@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>A new instance contains no key. Nothing is saved, so neither a crash nor a copied directory can make it wrong.
  *   <li>A scan compares the two rows in key order. It adds the keys that it has passed, except those whose rows differ.
  *   <li>Each flush excludes the keys for which it has only a head, before they leave the write buffer.
- *   <li>Keys are excluded permanently, and by their hash, so a collision costs another key a lookup.
+ *   <li>An exclusion is a bit for the key's hash, and is never cleared. After a collision, another key needs two lookups.
  *   <li>A write that may leave a value row without a head first excludes the whole group of its key.
  * </ul>
  *
- * <p>The scan needs no snapshot: a flush that it sees in part has written both rows of a key, or excludes that key.
+ * <p>The scan needs no snapshot: if only one of its two cursors sees a flush, that flush has either written both rows
+ * of a key, or excludes that key.
  *
  * <p><i>Thread-safe.</i> Only one thread scans.
  */
@@ -107,8 +108,8 @@ final class MatchingHeaders {
     }
 
     /**
-     * Continues the scan with two cursors that begin at the {@link #unscanned} key, over about this many bytes of value rows
-     * at most. Returns how many it has read.
+     * Continues the scan with two cursors that begin at the {@link #unscanned} key. It stops after about {@code maxBytes} of
+     * value rows, and returns the number of bytes that it has read.
      */
     long scan(RowCursor metas, RowCursor values, long maxBytes, BooleanSupplier isOver) {
         metas.seekToFirst();

@@ -21,7 +21,7 @@ final class MultiGets {
         this.database = database;
     }
 
-    /** Ends the lookups on the calling thread. */
+    /** Runs the lookups on the calling thread. The three searches are the three states of a {@link KeyLookup}. */
     void run(List<KeyLookup> lookups) {
         search(Family.VALUES, lookups);
         search(Family.META, lookups);

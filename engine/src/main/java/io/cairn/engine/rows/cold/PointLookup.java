@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the rows of one {@link KeyLookup} in the SST files, as a state machine that stops at each block that it needs. It
- * visits the runs from the newest to the oldest, and the first entry for the key decides, so it compares no sequence numbers.
+ * visits the sorted runs from the newest to the oldest. The first entry for the key is the result, so it compares no sequence numbers.
  *
  * <p>It declines its key at a failed checksum, an I/O error, a vanished file, a range tombstone, an unknown format or
  * compression, or a data block above 40 KiB.
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to the thread that performs its reads.</i>
  */
 final class PointLookup {
-    /** A shorter row takes less memory in a block than the row cache needs to manage it. */
+    /** A shorter row is smaller than the row cache's overhead per row, so its block is worth caching. */
     private static final int SHORT_ROW_BYTES = 48;
 
     /** The blocks of a file, in the order in which they are searched. */
@@ -47,13 +47,13 @@ final class PointLookup {
     private int run;
     private int nextInRun = -1; // negative until the run has been searched
 
-    // The block that it needs next. There is none without a table.
+    // The block that it needs next. These fields are valid only while the table is not null.
     private @Nullable LiveTable table;
     private @Nullable SstLayout layout;
     private @Nullable BlockHandle block;
     private Stage stage = Stage.ROWS;
 
-    // From the last search. They count only if its block was still valid afterwards.
+    // The results of the last search. They are discarded if its block was evicted during the search.
     private @Nullable BlockHandle target;
     private byte @Nullable [] row;
 
@@ -136,7 +136,7 @@ final class PointLookup {
         return null;
     }
 
-    /** Continues with a filter, or without one with the index. */
+    /** Continues with the given filter, or with the index if that is null. */
     private void begin(SstLayout.@Nullable Part filter) {
         if (filter != null) {
             stage = filter.isPartitioned() ? Stage.FILTER_PARTITIONS : Stage.FILTER;

@@ -22,10 +22,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link PointReaderKeeper} starts and closes it.
  *
- * <p>A command finds its cold keys through {@code ColdKeys}, and a {@code KeyLookup} reads the head or the value of
- * each first. While this reader runs, a {@code PointThread} performs the lookups with {@code LiveTables}, the
- * {@code BlockCache} and the {@code ReadQueue}. Otherwise, and for declined keys, {@code MultiGets} asks RocksDB. Both
- * fill the row cache, and {@code KeyReader} reads a key that is still not cached.
+ * <p>Each {@link PointThread} runs {@link PointLookup}s. They find their files in {@link LiveTables}, and their blocks in the
+ * {@link BlockCache} or on disk.
  *
  * <ul>
  *   <li>Only a flush changes rows, and it publishes the new list of files before its keys leave the write buffer. A
@@ -37,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Thread-safe.</i> Only one thread at a time may {@link #review} or close it.
  */
 final class PointReader implements AutoCloseable {
-    /** A cold read spends about two thirds of its CPU time on such a thread. */
+    /** A cold GET spends about two thirds of its CPU time on the reader's threads. */
     private static final double THREADS_PER_CPU = 2.0 / 3;
 
     private static final int MAX_THREADS = 32;
@@ -64,7 +62,8 @@ final class PointReader implements AutoCloseable {
         this.files = new OpenTables((int) Math.min(lent.openFiles(), Switch.POINT_OPEN_FILES.value()));
         this.freed = new FreedMemory(options.pool(), CFunction.PROCESS);
         this.cache = new BlockCache(Math.max(options.blockCacheBytes(), options.maxBlockCacheBytes()));
-        // The row cache takes no longer row, and a block ends with the row that exceeds its size.
+        // A block can exceed its nominal size by one row. A row that is too long for the row cache is not worth
+        // reading.
         int maxRowsBytes = Math.min(BlockRing.MAX_BLOCK_BYTES, 2 * options.blockBytes() + RowCache.TOO_LONG);
 
         // The number of background jobs follows the CPUs that the memory budget can afford.
@@ -77,7 +76,8 @@ final class PointReader implements AutoCloseable {
             while (threads.size() < count) {
                 threads.add(new PointThread("point-read-" + (threads.size() + 1), shared));
             }
-            this.blocks = new BlockCaches(database, lent, cache, counts); // last, so that a failed start resizes nothing
+            this.blocks =
+                    new BlockCaches(database, lent, cache, counts); // last, so that a failed start resizes nothing
         } catch (IOException | RuntimeException | Error e) {
             release();
             throw e;
@@ -86,8 +86,7 @@ final class PointReader implements AutoCloseable {
     }
 
     /**
-     * Starts the lookups of keys that the caller has missed in the write buffer, or returns null. There must be at least
-     * one. The result is completed on a thread that must not block.
+     * Starts one or more lookups of keys that the caller has missed in the write buffer. Returns null if it has no list of files. The result is completed on a thread that must not block.
      */
     @Nullable
     CompletableFuture<LoadedKeys> start(@Nullable KeyLookup[] keys) {
@@ -115,7 +114,7 @@ final class PointReader implements AutoCloseable {
     }
 
     /**
-     * Follows the compactions, and divides the memory for blocks with RocksDB.
+     * Updates the list of files after compactions, and the sizes of the block caches.
      *
      * @param allPartitionBytes the size of the filters and indexes of all column families
      */
@@ -126,7 +125,7 @@ final class PointReader implements AutoCloseable {
         freed.review();
     }
 
-    /** Follows the compactions like {@link #review}, and changes nothing else. */
+    /** Updates only the list of files, and closes those that compactions have deleted. */
     void closeDeletedFiles() {
         tables.review();
         files.close(table -> !tables.contains(table));

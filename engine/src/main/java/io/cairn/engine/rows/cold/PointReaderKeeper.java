@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link PointReader} while a store is larger than memory, or has been opened with direct reads. Starting it is
- * also the probe of whether it can run, so a smaller store never loads its libraries.
+ * Runs the {@link PointReader} while a store is larger than memory, or has been opened with direct reads. Only a start shows
+ * whether the system supports it, so a smaller store never loads its native libraries.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -32,13 +32,13 @@ final class PointReaderKeeper {
     /** The value of {@link Switch#POINT_READS} with which it runs in a store of any size. */
     private static final int ALWAYS = 2;
 
-    /** It stops when the store has shrunk to this part of the memory. */
+    /** The reader stops when the store has shrunk to the memory size divided by this number. */
     private static final int STOP_PART = 2;
 
     /** The number of reviews after which a failed start is repeated. */
     private static final int RETRY_REVIEWS = 60;
 
-    /** The same after synchronous reads, because finding them again slows the clients for some seconds. */
+    /** The longer delay after its reads have turned out to be synchronous. Detecting that again slows the clients for some seconds. */
     private static final int SYNCHRONOUS_RETRY_REVIEWS = 3600;
 
     /** Other file systems may serve a read of single sectors from the page cache, and so synchronously. */
@@ -111,7 +111,7 @@ final class PointReaderKeeper {
         return Math.min(MachineMemory.read().limitBytes(), Switch.POINT_STORE_BYTES.value());
     }
 
-    /** A flush that has not found the reader here has ended before the reader lists the files. */
+    /** The reader is published before it first lists the files, so it either lists the files of a flush or is notified of them. */
     private @Nullable PointReader start() {
         try {
             OptionalInt alignment = DirectReads.alignment(directory);
@@ -144,7 +144,7 @@ final class PointReaderKeeper {
         return null;
     }
 
-    /** Lookups that begin afterwards end at once, so its outdated view answers none of them. */
+    /** The reader is closed before flushes stop notifying it, so it answers no lookup from an outdated list of files. */
     private void stop() {
         PointReader reader = running;
         if (reader != null) {

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * A thread that runs batches of lookups. In each round it advances them as far as cached blocks allow, submits the reads
  * of all missing blocks together, and searches those that have arrived. Lookups that need the same block share its read.
  *
- * <p>After an unexpected failure it gives up all its batches, and stops.
+ * <p>After an unexpected failure it aborts all its batches, and stops.
  *
  * <p><i>Thread-safe.</i>
  */
@@ -41,7 +41,7 @@ final class PointThread {
     /** The reads of a round are submitted after this many lookups, even if more batches keep arriving. */
     private static final int MAX_STEPS = 256;
 
-    /** The distance of the samples for {@link BlockingSubmissions}, each of which costs two system calls. */
+    /** The interval between the samples for {@link BlockingSubmissions}, each of which costs two system calls. */
     private static final long SAMPLE_NANOS = 2_000_000;
 
     /**
@@ -114,7 +114,7 @@ final class PointThread {
         }
     }
 
-    /** Queues a batch, which will be finished in any case. It does not block. */
+    /** Queues a batch, whose future is completed even if the thread stops. It does not block. */
     void start(PointBatch batch) {
         started.add(batch);
         if (isStopped) {
@@ -128,7 +128,7 @@ final class PointThread {
         return isStopped;
     }
 
-    /** Gives up all batches, and waits for the reads in flight. */
+    /** Aborts all batches, and waits for the reads in flight. */
     void stop() {
         isStopped = true;
         queue.wake();

@@ -11,7 +11,7 @@ final class QueueDepth {
     /** A read that takes longer has probably waited in a queue, even on a network volume. */
     private static final long LATE_NANOS = 5_000_000;
 
-    /** All threads together keep this many reads in flight, which occupies a disk whose reads are always late. */
+    /** All threads together may always have this many reads in flight, so that even a disk with a high latency stays busy. */
     private static final int MIN_TOTAL = 32;
 
     private final int min;

@@ -1,10 +1,10 @@
 package io.cairn.engine.rows.cold;
 
-import io.cairn.engine.budget.Share;
-import io.cairn.engine.budget.RecentCount;
-import io.cairn.engine.budget.PoolMember;
 import io.cairn.engine.budget.Claim;
 import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.budget.PoolMember;
+import io.cairn.engine.budget.RecentCount;
+import io.cairn.engine.budget.Share;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.Overwrites;
@@ -20,15 +20,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets strings be overwritten with the attributes in a {@link HeadTable}. It builds that table when the lookups of overwrites
- * have paid for a scan, and gives it the memory that the {@link MemoryPool} allows.
+ * Lets a SET overwrite a cold string without a disk read, by taking the old string's attributes from a {@link HeadTable}. It
+ * builds that table by a scan of all keys, and sizes it by its share of the {@link MemoryPool}.
  *
- * <p>A row cache of a configured size yields no memory, so such a store has no table.
- *
- * <p>The scan is paid for when one overwrite per 256 keys has needed a lookup. A replica counts the writes that it
- * replays, so it has the table at its promotion. A SET of an expired key uses the real head, and so does every SET on a
- * node that records no hints, has {@code maxdisk}, or publishes the events {@code new}, {@code overwritten} or
- * {@code type_changed}.
+ * <ul>
+ *   <li>A scan begins once the lookups of overwrites have cost as much as that scan, which is one lookup per 256 keys.
+ *   <li>A replica counts the SETs that it replays as such lookups, so that it has the table when it is promoted.
+ *   <li>A store whose row cache has a configured size has no pool to divide, and therefore no table.
+ *   <li>A SET of an expired key reads the real head. So does every SET on a node that records no hints, has {@code maxdisk},
+ *       or publishes the events {@code new}, {@code overwritten} or {@code type_changed}.
+ * </ul>
  *
  * <p><i>Thread-safe.</i>
  */
@@ -38,16 +39,16 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
     /** The value of {@link Switch#HEAD_TABLE} with which the table does not wait for demand. */
     private static final int ALWAYS = 2;
 
-    /** A scan takes as long as one lookup for every so many keys. */
+    /** A scan takes as long as one lookup per this number of keys. */
     private static final int KEYS_PER_LOOKUP = 256;
 
     /** The recent overwrites fall below this number a few minutes after the last one. The table is then released. */
     private static final double IDLE_OVERWRITES = 0.01;
 
-    /** A flush waits for the scan to add at most this many keys. */
+    /** The scan adds this many keys at a time under the table's lock, for which a flush may have to wait. */
     private static final int BATCH_KEYS = 1024;
 
-    /** Tells from memory that only the files can have the head of a key. */
+    /** Determines without I/O that only the SST files can have the head of a key. */
     @FunctionalInterface
     interface Coldness {
         boolean isCold(int hash, int namespace, byte[] key);
@@ -70,15 +71,12 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
     private long unservedAtScan = -1; // negative until the first review
     private long keys;
     private long expiringKeys;
-    private double narrowShare = Double.NaN; // of all keys, at the last complete scan
+    private double narrowShare =
+            Double.NaN; // the fractions of all keys in narrow and in wide slots, at the last complete scan
     private double wideShare;
     private boolean isComplete; // whether a scan has passed all keys since the table last grew
 
-    UnreadOverwrites(
-            RocksDatabase database,
-            Coldness coldness,
-            ValueFirstReads valueFirst,
-            RecentReads recent) {
+    UnreadOverwrites(RocksDatabase database, Coldness coldness, ValueFirstReads valueFirst, RecentReads recent) {
         super("the head table", database);
         this.coldness = coldness;
         this.valueFirst = valueFirst;
@@ -92,11 +90,12 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
     @Override
     public long find(int hash, int namespace, byte[] key) {
         HeadTable table = current;
-        if (table == null || !coldness.isCold(hash, namespace, key)) { // before the table, which a flush updates first
+        // The write buffer is checked first, because a flush updates the table before it releases its memtable.
+        if (table == null || !coldness.isCold(hash, namespace, key)) {
             return HeadAttributes.NONE;
         }
         long attributes = table.find(namespace, key);
-        // A flush that has not found this table here has not updated it.
+        // Flushes no longer update a table that has been released meanwhile, so its entries may be outdated.
         boolean isUsable = attributes != HeadAttributes.NONE
                 && current == table
                 && (HeadAttributes.hasValueRow(attributes) || valueFirst.allowsUnreadOverwrite(key));
@@ -212,7 +211,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
         return new Filling(table);
     }
 
-    /** Until a scan has counted the strings, every key may be one, and every value row may belong to one. */
+    /** Until a scan has counted the strings, the estimate assumes that every key is a string. */
     private HeadTable.Shape neededShape() {
         int segmentBytes = (int) Switch.HEAD_SEGMENT_BYTES.value();
         if (!Double.isNaN(narrowShare)) {

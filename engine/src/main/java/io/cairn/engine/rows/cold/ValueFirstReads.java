@@ -1,9 +1,6 @@
 package io.cairn.engine.rows.cold;
 
-import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
-import io.cairn.engine.rows.MetaKey;
-import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.RowCursor;
 import io.cairn.engine.rows.buffer.Memtable;
 import io.cairn.engine.rows.rocks.RocksDatabase;
@@ -15,29 +12,30 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which cold keys are looked up in VALUES alone, instead of in META and then in VALUES. That is correct for the
- * {@link MatchingHeaders}, and worthwhile if the key probably has a long value.
+ * Decides which cold keys are looked up in VALUES alone, instead of first in META and then in VALUES. That is correct only
+ * for the keys in {@link MatchingHeaders}, and saves a lookup only if the key has a long value.
  *
- * <p>Cold reads of long values pay for the scan that finds those keys, each with about the cost of one lookup. A store
- * without such reads is therefore never scanned.
+ * <ul>
+ *   <li>Keys are grouped by their first bytes. A lookup begins with VALUES if most recent keys of its group had long values.
+ *   <li>A background scan fills the {@code MatchingHeaders}. It advances by 8 KiB for each long value that is read from disk, so
+ *       a store without such reads is never scanned. Until the scan has passed a key, its reads need the head.
+ *   <li>A write that has not read the old head can leave an orphaned value row, which must never be returned. After a
+ *       false match in the {@link HeadTable}, that affects one key, so such a write excludes the key's group until the next
+ *       scan. The use of a replay hint discards the whole result, and a replica therefore does not scan.
+ * </ul>
  *
- * <p>After a false match in the {@link HeadTable}, the overwrite of what seems to be a short string can leave a value row
- * behind. Such a write therefore excludes all keys with a similar prefix until the next scan, which finds any such row.
- *
- * <p>The scan advances by 8 KiB for each long value that is read from disk, and after a start, reads need the head until
- * it has passed their key. A replica does not scan. The use of a replay hint discards the result, because a wrong hint
- * can leave a value row without a head. INFO counts the reads of VALUES alone in {@code rows_value_first_reads}.
+ * <p>INFO counts the reads of VALUES alone in {@code rows_value_first_reads}.
  *
  * <p><i>Thread-safe.</i>
  */
 final class ValueFirstReads extends KeySummary {
-    /** Each step of the scan seeks in all files of level 0. */
+    /** Smaller steps would be wasteful, because each one seeks in all files of level 0. */
     private static final long MIN_STEP_BYTES = 8 << 20;
 
-    /** There is about one step per second, which is half of what a small cloud volume can read. */
+    /** At one step per second, this is half of the throughput of a small cloud volume. */
     private static final long MAX_STEP_BYTES = 64 << 20;
 
-    /** The excluded keys take this part of the size of a memtable, which follows the heap. */
+    /** The divisor of the memtable size that gives the heap for the excluded keys. Both then grow with the heap. */
     private static final int MEMTABLE_PART = 32;
 
     /** Keys that begin with the same bytes usually have values of similar length. */
@@ -45,19 +43,18 @@ final class ValueFirstReads extends KeySummary {
 
     private static final int PREFIX_GROUPS = 61;
 
-    /** Once most keys or a busy group are excluded, the next scan begins after enough reads for this many scans. */
+    /** A scan is repeated to lift exclusions, but only after as many reads as would advance it this many times through VALUES. */
     private static final int PAUSED_SCANS = 8;
 
     private final RecentShare[] longShares =
             Stream.generate(RecentShare::new).limit(PREFIX_GROUPS).toArray(RecentShare[]::new);
     private final LongAdder longReads = new LongAdder();
-    private final LongAdder excludedReads =
-            new LongAdder(); // those that only the exclusion of a group has cost a lookup
+    private final LongAdder excludedReads = new LongAdder(); // needed the head only because of an excluded group
     private final LongAdder savedLookups = new LongAdder();
     private volatile @Nullable MatchingHeaders current;
 
     // Guarded by this.
-    private long creditBytes;
+    private long creditBytes; // how far the scan may advance
     private BooleanSupplier flushesOlderWrites = () -> false;
 
     ValueFirstReads(RocksDatabase database) {
@@ -78,7 +75,10 @@ final class ValueFirstReads extends KeySummary {
         return longShares[group].reaches(Switch.VALUE_FIRST_PERCENT.value());
     }
 
-    /** Whether {@link #mayLeaveValueRow} would cost the reads of similar keys nothing. A few refusals in a row make it so. */
+    /**
+     * Whether a short string may be overwritten without a read. That would exclude its group, so it is refused while the
+     * group's reads begin with VALUES. Each refusal counts as a short value, so a few in a row end those reads and the refusals.
+     */
     boolean allowsUnreadOverwrite(byte[] key) {
         MatchingHeaders known = current;
         if (known == null || !beginsWithValues(known, group(key))) {
@@ -88,7 +88,7 @@ final class ValueFirstReads extends KeySummary {
         return false;
     }
 
-    /** Must be called from within a batch that assumes that a key has no value row. */
+    /** Excludes the group of a key. A batch that assumes that the key has no value row must call this before it commits. */
     void mayLeaveValueRow(byte[] key) {
         MatchingHeaders known = current;
         if (known != null) {
@@ -176,8 +176,8 @@ final class ValueFirstReads extends KeySummary {
     }
 
     /**
-     * The scan for a set that has been published. A later write with an assumed head discards that set or excludes its key.
-     * The earlier ones are flushed first, so the scan finds the value rows that they have left.
+     * The scan that fills the {@link #current} set. A write that assumes a head from now on discards that set or excludes a
+     * group. Earlier writes are flushed before the first step, so the scan finds any orphaned value rows that they have left.
      */
     private final class Comparison implements Scan {
         private final MatchingHeaders into;
@@ -201,7 +201,7 @@ final class ValueFirstReads extends KeySummary {
         public byte @Nullable [] read(Step step) {
             if (!hasFlushed) {
                 hasFlushed = flushesOlderWrites.getAsBoolean();
-                creditBytes = hasFlushed ? creditBytes : 0; // it tries again after further reads
+                creditBytes = hasFlushed ? creditBytes : 0; // the flush is retried after further reads
                 return step.from();
             }
             try (RowCursor metas = step.cursor(Family.META);

@@ -1,25 +1,18 @@
 /**
- * The path of a cold key: from a miss of the row cache to its rows in META and VALUES.
+ * Loads a <i>cold</i> key, which is one that the row cache lacks, from the column families META and VALUES.
  *
  * <pre>
- *   ColdKeys ---- KeyLookup: head first, or value first (ValueFirstReads) ------------------&gt; row cache
- *      |             |                        |
- *      |             | while it runs          | otherwise, and for declined keys
- *      |             v                        v
- *      |         PointReader              MultiGets ---&gt; RocksDB
- *      |             |                                      ^
- *      |         PointThread: PointLookup                   |
- *      |             |       |        |                     |
- *      |      LiveTables  BlockCache  ReadQueue (AIO)       |
- *      |                                                    |
- *      +-- a command whose key is still not cached ---&gt; KeyReader
+ *   ColdKeys --- starts ---&gt; KeyLookup --- fills ---&gt; row cache
+ *                                ^ is driven by one of
+ *        +-----------------------+---------------------+
+ *   PointReader (Linux AIO)   MultiGets (RocksDB)   KeyReader (RocksDB)
  * </pre>
  *
- * <p>{@link io.cairn.engine.rows.cold.ColdKeys} is the entry point. Everything but {@code KeyReader} only fills the
- * row cache, and may give up at any point. {@code KeyReader} always answers, and reports corruption and I/O errors.
+ * <p>{@link io.cairn.engine.rows.cold.ColdKeys} is the entry point. The first two drivers only prefetch, and may abandon a
+ * lookup at any point. {@code KeyReader} serves the commands: it always returns the row, or reports corruption or an I/O error.
  *
- * <p>An overwrite can skip this path ({@code UnreadOverwrites}). Its {@code HeadTable}, the {@code MatchingHeaders} and the
- * store's key filter share the life cycle of a {@link io.cairn.engine.rows.cold.KeySummary}.
+ * <p>Each {@link io.cairn.engine.rows.cold.KeySummary} saves a kind of lookup: {@code UnreadOverwrites} that of a SET,
+ * and {@code ValueFirstReads} that of the head of a long value.
  */
 @NullMarked
 package io.cairn.engine.rows.cold;
