@@ -70,7 +70,7 @@ class UnreadOverwriteTest {
         engine = Engine.open(options, new SimpleCommands(), StepObserver.NONE);
         store = engine.keyspace().diskStore();
         batch = new CommittableBatch(engine.context(), true);
-        store.overwrites().maintain(0, 0);
+        store.cold().overwrites().maintain(0, 0);
         for (int round = 0; round < 2; round++) { // the lookups of the second pay for the table
             begin(NOW_MILLIS);
             overwrite(SHORT, SHORT, MetaRow.NO_EXPIRY);
@@ -78,7 +78,7 @@ class UnreadOverwriteTest {
             commit();
             store.flush();
         }
-        while (store.overwrites().maintain(2, 1)) {
+        while (store.cold().overwrites().maintain(2, 1)) {
             // The scan continues.
         }
     }
@@ -110,7 +110,7 @@ class UnreadOverwriteTest {
     /** An INCR that replays from an old row could not use the table after a promotion. */
     @Test
     void replayedShortStringsAreNoDemandForTheTable() {
-        store.overwrites().maintain(0, 0);
+        store.cold().overwrites().maintain(0, 0);
         long scans = store.stats().get("head_table_scans");
         byte[] row = MetaRow.of(ValueType.STRING, Encoding.RAW, false, MetaRow.NO_EXPIRY, SHORT);
         for (int i = 0; i < 100; i++) {
@@ -118,7 +118,7 @@ class UnreadOverwriteTest {
             assertTrue(batch.assumeShortString(0, SHORT, row));
             batch.abandon();
         }
-        store.overwrites().maintain(2, 1);
+        store.cold().overwrites().maintain(2, 1);
         assertEquals(scans, store.stats().get("head_table_scans"));
     }
 

@@ -307,7 +307,8 @@ public final class Janitor {
             return false;
         }
         long keys = context.allowsUnreadOverwrites(keyspace) ? keyspace.state().allKeys() : 0;
-        boolean hasMoreHeads = disk.overwrites().maintain(keys, keyspace.state().allExpires());
+        boolean hasMoreHeads =
+                disk.cold().overwrites().maintain(keys, keyspace.state().allExpires());
         boolean hasMoreValues = context.primary() && disk.scanValues(() -> context.awaitBatches(IDLE_MILLIS));
         return hasMoreHeads || hasMoreValues;
     }

@@ -128,7 +128,7 @@ final class KeyWindow {
         List<Runnable> slices = new ArrayList<>();
         for (int from = 0; from < keys.size(); from += step) {
             List<WantedKey> slice = keys.subList(from, Math.min(keys.size(), from + step));
-            slices.add(() -> bytes.add(store.load(slice) + (long) KEY_BYTES * slice.size()));
+            slices.add(() -> bytes.add(store.cold().load(slice) + (long) KEY_BYTES * slice.size()));
         }
         prefetcher.runInParallel(slices);
         double byCache = (double) store.rowCacheCapacityBytes() / CACHE_SHARE / Math.max(1, bytes.sum());
@@ -177,7 +177,7 @@ final class KeyWindow {
         boolean needsValue = old == null && executor.readsValues(args);
         executor.keys(selected, args, (name, db) -> {
             WantedKey key = new WantedKey(keyspace.state().namespace(db, name), name, needsValue);
-            if (keyspace.diskStore().isCold(key)) {
+            if (keyspace.diskStore().cold().isCold(key)) {
                 keys.add(key);
                 heapBytes += KEY_BYTES + name.length;
             }

@@ -3,7 +3,6 @@ package io.cairn.engine.rows;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
@@ -18,39 +17,14 @@ public interface DiskStore extends RowStore {
     /** The threads that prefetch rows. */
     ReadPool readPool();
 
+    /** The loading of keys that the row cache lacks. */
+    ColdReads cold();
+
     /** Whether the key filter shows that a key does not exist. False means that this is unknown. */
     boolean provesAbsent(int hash, int namespace, byte[] key);
 
-    /** Whether {@link #load} would save a command a lookup in the files. It does no I/O. */
-    boolean isCold(WantedKey key);
-
-    /** Whether the key is known to be absent, or is cached as far as it is wanted and has no rows of its own. */
-    boolean isInMemory(WantedKey key);
-
-    /** Like {@link #isInMemory}, but also true for a key that the write buffer probably has. */
-    boolean isProbablyInMemory(WantedKey key);
-
-    /**
-     * Like {@link #load}, but uses only the point reader, and does not block. It returns null if it has started nothing.
-     * The result is completed on a thread that must not block.
-     */
-    @Nullable
-    CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys);
-
-    /** Whether the point reader runs, or why not. */
-    PointReaderState pointReaderState();
-
     /** Loads a key into the row cache, or returns false if that may need the disk. */
     boolean loadWithoutWaiting(WantedKey key);
-
-    /** Loads keys into the row cache, and returns the size of their rows. This is only a hint. */
-    long load(List<WantedKey> keys);
-
-    /** Returns whether the value of the key with this hash, long or short, was recently read from the files. It can err. */
-    boolean wasValueRead(int hash);
-
-    /** Like {@link #wasValueRead}, but also forgets that read. */
-    boolean takeValueRead(int hash);
 
     /**
      * Takes one step of the scan after which a long value is read without its head, and returns whether another is due.
@@ -58,12 +32,6 @@ public interface DiskStore extends RowStore {
      * @param awaitsBatches waits for the batches in progress, which may have assumed a head, or returns false
      */
     boolean scanValues(BooleanSupplier awaitsBatches);
-
-    /** The head table. */
-    Overwrites overwrites();
-
-    /** Announces a replayed write that has not read the head of its key. If it errs, it leaves a value row without a head. */
-    void assumesHead();
 
     /** The size to which the row cache can grow at present. */
     long rowCacheCapacityBytes();

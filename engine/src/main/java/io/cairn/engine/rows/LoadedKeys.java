@@ -1,7 +1,7 @@
 package io.cairn.engine.rows;
 
 /**
- * The outcome of {@link DiskStore#startLoad}. A key is identified by its position in the list.
+ * The outcome of {@link ColdReads#startLoad}. A key is identified by its position in the list.
  *
  * <p><i>Immutable.</i>
  */

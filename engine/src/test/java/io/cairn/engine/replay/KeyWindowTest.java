@@ -56,8 +56,8 @@ class KeyWindowTest {
                     window.load(0, hasHints);
                 }
                 assertArrayEquals(key(i), reader.next()[1]);
-                assertEquals(loadsHeads, !store.isCold(new WantedKey(0, key(i), false)), "head " + i);
-                assertEquals(loadsValues, !store.isCold(new WantedKey(0, key(i), true)), "value " + i);
+                assertEquals(loadsHeads, !store.cold().isCold(new WantedKey(0, key(i), false)), "head " + i);
+                assertEquals(loadsValues, !store.cold().isCold(new WantedKey(0, key(i), true)), "value " + i);
             }
             assertThrows(ProtocolException.class, reader::next);
         }
@@ -78,9 +78,9 @@ class KeyWindowTest {
             try (WalCommands reader = WalCommands.of(Wal.require(engine.wal()).reader(start))) {
                 assertTrue(reader.backlogBytes() > HeapLimit.REPLAY_WINDOW.bytes());
                 WantedKey last = new WantedKey(0, key(count - 1), true);
-                assertTrue(engine.keyspace().diskStore().isCold(last));
+                assertTrue(engine.keyspace().diskStore().cold().isCold(last));
                 new KeyWindow(engine.context(), executor, reader, null).load(0, false);
-                assertFalse(engine.keyspace().diskStore().isCold(last));
+                assertFalse(engine.keyspace().diskStore().cold().isCold(last));
                 assertEquals(0, reader.upcoming().remaining());
                 assertArrayEquals(key(0), reader.next()[1]);
             }

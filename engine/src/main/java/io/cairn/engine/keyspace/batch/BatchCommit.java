@@ -141,7 +141,7 @@ final class BatchCommit implements Commit {
             MetaOverlay.Entry entry = metas.find(hash, namespace, old.key());
             if (entry != null
                     && entry.touched()
-                    && current.diskStore().takeValueRead(hash)
+                    && current.diskStore().cold().takeValueRead(hash)
                     && !(entry.hasHint && old.replacesHead())) {
                 found.add(old);
             }

@@ -373,7 +373,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
     private void listOldRow(MetaOverlay.Entry entry, byte[] row) {
         if (!entry.touched()
                 && !entry.changed()
-                && current().diskStore().wasValueRead(entry.hash)
+                && current().diskStore().cold().wasValueRead(entry.hash)
                 && OldRow.isEligible(entry.key, row)) {
             log.oldRow(entry.db, entry.key, row);
         }
@@ -443,7 +443,7 @@ public abstract sealed class CommandBatch permits CommittableBatch {
      * may take the old state of a cold string from the head table instead of the disk.
      */
     public void overwrite(int db, byte[] key, byte[] row) {
-        Overwrites table = allowsUnreadOverwrites ? current().diskStore().overwrites() : null;
+        Overwrites table = allowsUnreadOverwrites ? current().diskStore().cold().overwrites() : null;
         MetaOverlay.Entry entry = table == null ? null : assumeFrom(table, db, key);
         if (entry == null) {
             entry = loadAlive(db, key);

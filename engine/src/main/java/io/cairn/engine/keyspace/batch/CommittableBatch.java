@@ -530,7 +530,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
     public boolean assume(int db, byte[] key, OldString stored) {
         boolean isAssumed = !isExclusive() && assume(db, key, stored.placeholder());
         if (isAssumed && current().store() instanceof DiskStore disk) {
-            disk.overwrites().replayedUnread();
+            disk.cold().overwrites().replayedUnread();
         }
         return isAssumed;
     }
@@ -553,7 +553,7 @@ public final class CommittableBatch extends CommandBatch implements AutoCloseabl
             return false;
         }
         if (current().store() instanceof DiskStore disk) {
-            disk.assumesHead();
+            disk.cold().assumesHead();
         }
         metas.add(hash, db, namespace, key, row, false).isAssumed = true;
         accessed(hash, row, mode.areWritesQuiet());

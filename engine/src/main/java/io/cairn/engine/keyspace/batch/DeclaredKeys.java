@@ -41,7 +41,7 @@ public final class DeclaredKeys {
     public WantedKey add(int db, byte[] name, boolean needsValue, boolean isOverwritten, DiskWait owner) {
         int namespace = keyspace.state().namespace(db, name);
         WantedKey key = new WantedKey(namespace, name, needsValue, isOverwritten && allowsUnreadOverwrites);
-        if (store.isCold(key)) {
+        if (store.cold().isCold(key)) {
             cold.add(key);
             owners.add(owner);
         }
@@ -50,7 +50,7 @@ public final class DeclaredKeys {
 
     /** Whether {@link #startLoad} can take the keys. */
     public boolean usesPointReader() {
-        return store.pointReaderState() == PointReaderState.RUNNING;
+        return store.cold().pointReaderState() == PointReaderState.RUNNING;
     }
 
     /** The number of added keys that need a lookup. */
@@ -64,7 +64,8 @@ public final class DeclaredKeys {
      */
     public @Nullable CompletableFuture<?> startLoad() {
         long begunNanos = Stopwatch.nanos();
-        CompletableFuture<LoadedKeys> started = cold.isEmpty() ? null : store.startLoad(cold);
+        CompletableFuture<LoadedKeys> started =
+                cold.isEmpty() ? null : store.cold().startLoad(cold);
         return started == null
                 ? null
                 : started.thenAccept(loaded -> {
@@ -82,7 +83,7 @@ public final class DeclaredKeys {
         if (started != null) {
             started.join();
             for (int i = cold.size() - 1; i >= 0; i--) {
-                if (!store.isCold(cold.get(i))) {
+                if (!store.cold().isCold(cold.get(i))) {
                     cold.remove(i);
                     owners.remove(i);
                 }
@@ -99,7 +100,7 @@ public final class DeclaredKeys {
             return;
         }
         DiskWait all = new DiskWait();
-        all.measure(new Prefetch(() -> store.load(cold))::run);
+        all.measure(new Prefetch(() -> store.cold().load(cold))::run);
         int count = owners.size();
         for (int i = 0; i < count; i++) {
             owners.get(i).add(all.reads() * (i + 1) / count - all.reads() * i / count, all.nanos() / count);
@@ -114,7 +115,7 @@ public final class DeclaredKeys {
             DiskWait owner = owners.get(i);
             new Prefetch(() -> {
                         if (!store.loadWithoutWaiting(key)) {
-                            reads.add(owner, () -> store.load(List.of(key)));
+                            reads.add(owner, () -> store.cold().load(List.of(key)));
                         }
                     })
                     .run();
@@ -124,11 +125,11 @@ public final class DeclaredKeys {
 
     /** Whether memory has all that a command can need of this key. */
     public boolean isInMemory(WantedKey key) {
-        return store.isInMemory(key);
+        return store.cold().isInMemory(key);
     }
 
     /** Like {@link #isInMemory}, but it can err for a key that has been written recently. */
     public boolean isProbablyInMemory(WantedKey key) {
-        return store.isProbablyInMemory(key);
+        return store.cold().isProbablyInMemory(key);
     }
 }

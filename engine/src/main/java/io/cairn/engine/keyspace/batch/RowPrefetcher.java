@@ -52,7 +52,7 @@ public final class RowPrefetcher {
     /** Whether the current store loads keys with its point reader. */
     public boolean hasPointReader() {
         return context.keyspace().store() instanceof DiskStore disk
-                && disk.pointReaderState() == PointReaderState.RUNNING;
+                && disk.cold().pointReaderState() == PointReaderState.RUNNING;
     }
 
     /** The number of threads that a pool may use for disk reads now. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cold;
 
+import io.cairn.engine.rows.ColdReads;
 import io.cairn.engine.rows.DiskReads;
 import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.LoadedKeys;
@@ -29,12 +30,11 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the keys that the row cache lacks. It is the entry point of this package, whose description has a picture. Most
- * methods implement those of {@link io.cairn.engine.rows.DiskStore} with the same names.
+ * Reads the keys that the row cache lacks. It is the entry point of this package, whose description has a diagram.
  *
  * <p><i>Thread-safe.</i>
  */
-public final class ColdKeys {
+public final class ColdKeys implements ColdReads {
     /** Proves without I/O that a key does not exist. */
     @FunctionalInterface
     public interface Absence {
@@ -133,6 +133,7 @@ public final class ColdKeys {
 
     // ---- declared keys
 
+    @Override
     public boolean isCold(WantedKey key) {
         if (metas == null) {
             return false;
@@ -150,6 +151,7 @@ public final class ColdKeys {
         return key.isOverwritten() && overwrites.find(hash, key.namespace(), key.name()) != HeadAttributes.NONE;
     }
 
+    @Override
     public boolean isInMemory(WantedKey key) {
         if (metas == null) {
             return false;
@@ -161,6 +163,7 @@ public final class ColdKeys {
                 : !SplitRow.isInRows(cached) && !(key.needsValue() && SplitRow.isHead(cached));
     }
 
+    @Override
     public boolean isProbablyInMemory(WantedKey key) {
         if (isInMemory(key)) {
             return true;
@@ -170,6 +173,7 @@ public final class ColdKeys {
         return (cached == null || !SplitRow.isInRows(cached)) && buffer.mayContainKey(hash);
     }
 
+    @Override
     public @Nullable CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys) {
         PointReader running = points.running();
         return running == null ? null : start(running, pointLookups(keys));
@@ -209,6 +213,7 @@ public final class ColdKeys {
     }
 
     /** RocksDB loads the keys that the point reader has not. The last key of each MultiGet is read alone, to sample the disk's latency. */
+    @Override
     public long load(List<WantedKey> keys) {
         if (metas == null) {
             return 0;
@@ -269,10 +274,12 @@ public final class ColdKeys {
 
     // ---- upkeep
 
+    @Override
     public boolean wasValueRead(int hash) {
         return recent.hasValue(hash);
     }
 
+    @Override
     public boolean takeValueRead(int hash) {
         return recent.takeValue(hash);
     }
@@ -282,10 +289,12 @@ public final class ColdKeys {
         return valueFirst.scan(flush);
     }
 
+    @Override
     public void assumesHead() {
         valueFirst.forget();
     }
 
+    @Override
     public Overwrites overwrites() {
         return overwrites;
     }
@@ -317,6 +326,7 @@ public final class ColdKeys {
         }
     }
 
+    @Override
     public PointReaderState pointReaderState() {
         return points.state();
     }

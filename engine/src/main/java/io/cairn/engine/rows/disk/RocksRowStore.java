@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.disk;
 
 import io.cairn.engine.rows.BatchRows;
+import io.cairn.engine.rows.ColdReads;
 import io.cairn.engine.rows.CollectionPart;
 import io.cairn.engine.rows.Compactions;
 import io.cairn.engine.rows.CompressionRatios;
@@ -10,9 +11,6 @@ import io.cairn.engine.rows.DiskStore;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.FileSample;
 import io.cairn.engine.rows.KeyFilterState;
-import io.cairn.engine.rows.LoadedKeys;
-import io.cairn.engine.rows.Overwrites;
-import io.cairn.engine.rows.PointReaderState;
 import io.cairn.engine.rows.Priorities;
 import io.cairn.engine.rows.ReadMode;
 import io.cairn.engine.rows.ReadPool;
@@ -61,7 +59,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
@@ -204,16 +201,6 @@ public final class RocksRowStore implements DiskStore {
         return stored.provesAbsent(RowHash.of(namespace, key), namespace, key);
     }
 
-    @Override
-    public boolean wasValueRead(int hash) {
-        return cold.wasValueRead(hash);
-    }
-
-    @Override
-    public boolean takeValueRead(int hash) {
-        return cold.takeValueRead(hash);
-    }
-
     /** Does the background work of the key filter on the calling thread, for tests. */
     void maintainKeyFilter() {
         keyFilter.maintain();
@@ -252,28 +239,8 @@ public final class RocksRowStore implements DiskStore {
     }
 
     @Override
-    public boolean isCold(WantedKey key) {
-        return cold.isCold(key);
-    }
-
-    @Override
-    public boolean isInMemory(WantedKey key) {
-        return cold.isInMemory(key);
-    }
-
-    @Override
-    public boolean isProbablyInMemory(WantedKey key) {
-        return cold.isProbablyInMemory(key);
-    }
-
-    @Override
-    public @Nullable CompletableFuture<LoadedKeys> startLoad(List<WantedKey> keys) {
-        return cold.startLoad(keys);
-    }
-
-    @Override
-    public PointReaderState pointReaderState() {
-        return cold.pointReaderState();
+    public ColdReads cold() {
+        return cold;
     }
 
     @Override
@@ -284,11 +251,6 @@ public final class RocksRowStore implements DiskStore {
         } catch (WouldBlockException e) {
             return false;
         }
-    }
-
-    @Override
-    public long load(List<WantedKey> keys) {
-        return cold.load(keys);
     }
 
     @Override
@@ -306,16 +268,6 @@ public final class RocksRowStore implements DiskStore {
     /** Like {@link #scanValues(BooleanSupplier)}, for tests that write without batches of commands. */
     public boolean scanValues() {
         return scanValues(() -> true);
-    }
-
-    @Override
-    public Overwrites overwrites() {
-        return cold.overwrites();
-    }
-
-    @Override
-    public void assumesHead() {
-        cold.assumesHead();
     }
 
     @Override

@@ -65,7 +65,7 @@ final class BlockCachesTest {
     void theReaderGetsRoomToGrowWhileItIsUsedAndTheRowCacheHasTheRest() {
         open(2 * CACHE_BYTES);
         long idleBytes = stat("point_cache_share");
-        modelled.store().load(KEYS);
+        modelled.store().cold().load(KEYS);
         modelled.review();
         assertTrue(stat("point_cache_share") > Math.max(idleBytes, stat("point_cache")));
         assertTrue(stat("point_cache_share") < stat("block_cache_share"), "RocksDB keeps a part");
@@ -77,7 +77,7 @@ final class BlockCachesTest {
     @Test
     void aConfiguredSizeStaysFixed() {
         open(CACHE_BYTES);
-        modelled.store().load(KEYS);
+        modelled.store().cold().load(KEYS);
         modelled.review();
         assertEquals(CACHE_BYTES, stat("block_cache_share"));
         MemoryPool.Lease half = pool.lease(POOL_BYTES / 2);

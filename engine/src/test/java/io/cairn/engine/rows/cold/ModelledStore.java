@@ -63,7 +63,7 @@ final class ModelledStore implements AutoCloseable {
     /** Starts the reader, or makes it follow the compactions. */
     void review() {
         store.reviewCaches(0);
-        PointReaderState state = store.pointReaderState();
+        PointReaderState state = store.cold().pointReaderState();
         assumeTrue(
                 state != PointReaderState.NO_AIO && state != PointReaderState.UNSUPPORTED_PLATFORM,
                 "this system lacks Linux AIO");
@@ -123,7 +123,7 @@ final class ModelledStore implements AutoCloseable {
     /** Passes cold keys to the reader alone, and returns how many it has declined. */
     long load(List<WantedKey> keys) {
         long declined = stat("point_declined_keys");
-        Objects.requireNonNull(store.startLoad(keys), "no key is cold").join();
+        Objects.requireNonNull(store.cold().startLoad(keys), "no key is cold").join();
         return stat("point_declined_keys") - declined;
     }
 
@@ -133,7 +133,7 @@ final class ModelledStore implements AutoCloseable {
         for (int from = 0; from < keys.size(); from += 300) {
             List<WantedKey> batch = keys.subList(from, Math.min(keys.size(), from + 300));
             assertEquals(0, load(batch), "declined keys");
-            assertTrue(batch.stream().allMatch(store::isInMemory));
+            assertTrue(batch.stream().allMatch(store.cold()::isInMemory));
             batch.forEach(this::check);
         }
         assertEquals(keys.size(), stat("point_answered_keys") - answered);

@@ -20,11 +20,11 @@ class PointReaderKeeperTest {
         try (RocksRowStore store = RocksRowStore.open(directory, options)) {
             store.obey(() -> new Priorities(Phase.CATCHING_UP, true, true, false));
             store.reviewCaches(0);
-            assertEquals(PointReaderState.STARTING, store.pointReaderState());
+            assertEquals(PointReaderState.STARTING, store.cold().pointReaderState());
 
             store.obey(() -> new Priorities(Phase.CATCHING_UP, false, true, false));
             store.reviewCaches(0);
-            assertNotEquals(PointReaderState.STARTING, store.pointReaderState());
+            assertNotEquals(PointReaderState.STARTING, store.cold().pointReaderState());
         }
     }
 }

@@ -148,8 +148,8 @@ final class PointReaderTest {
         rows.review();
         FutureTask<?> loads = inThread(() -> {
             for (int i = 0; !isOver.get(); i++) {
-                store.load(keys(i % 2 * namespace.get(), latest.get(), latest.get() + 8));
-                store.load(keys(0, 20 * i % count, 20 * i % count + 20));
+                store.cold().load(keys(i % 2 * namespace.get(), latest.get(), latest.get() + 8));
+                store.cold().load(keys(0, 20 * i % count, 20 * i % count + 20));
             }
         });
         try {
@@ -180,7 +180,7 @@ final class PointReaderTest {
             case 1, 2 -> rows.set(key, LONG);
             case 3 -> rows.expire(key);
             default -> {
-                rows.store().load(List.of(key));
+                rows.store().cold().load(List.of(key));
                 rows.check(key);
             }
         }
@@ -364,7 +364,7 @@ final class PointReaderTest {
         open(256 << 10, 256, MANUAL);
         writeTwice(keys(0, 0, 10), bytes);
         pauseBeforeRead(1);
-        CompletableFuture<?> load = Objects.requireNonNull(rows.store().startLoad(keys(0, 0, 10)));
+        CompletableFuture<?> load = Objects.requireNonNull(rows.store().cold().startLoad(keys(0, 0, 10)));
         isPaused.join();
         keys(0, 0, 5).forEach(key -> rows.set(key, bytes));
         keys(0, 5, 10).forEach(key -> rows.set(key, DELETED));
@@ -390,7 +390,7 @@ final class PointReaderTest {
             }
         });
         List<Thread> replay = IntStream.range(0, 16)
-                .mapToObj(slice -> new Thread(() -> rows.store().load(keys(0, 64 * slice, 64 * (slice + 1)))))
+                .mapToObj(slice -> new Thread(() -> rows.store().cold().load(keys(0, 64 * slice, 64 * (slice + 1)))))
                 .toList();
         replay.forEach(Thread::start);
         Await.await(
@@ -399,7 +399,8 @@ final class PointReaderTest {
         Await.await("the first slices are queued", () -> countIn(replay, CompletableFuture.class) >= BULK_BATCHES);
         assertEquals(BULK_BATCHES, countIn(replay, CompletableFuture.class));
 
-        CompletableFuture<?> ofClient = Objects.requireNonNull(rows.store().startLoad(keys(0, count, count + 1)));
+        CompletableFuture<?> ofClient =
+                Objects.requireNonNull(rows.store().cold().startLoad(keys(0, count, count + 1)));
         mayResume.complete(true);
         ofClient.join();
         for (Thread thread : replay) {
@@ -422,9 +423,9 @@ final class PointReaderTest {
         rows.checkAnswered(keys(0, 0, 10));
         RocksRowStore store = rows.store();
         pauseBeforeRead(40);
-        CompletableFuture<?> inFlight = Objects.requireNonNull(store.startLoad(keys(0, 10, 300)));
+        CompletableFuture<?> inFlight = Objects.requireNonNull(store.cold().startLoad(keys(0, 10, 300)));
         isPaused.join();
-        CompletableFuture<?> queued = Objects.requireNonNull(store.startLoad(keys(0, 300, 390)));
+        CompletableFuture<?> queued = Objects.requireNonNull(store.cold().startLoad(keys(0, 300, 390)));
         FutureTask<?> closing = new FutureTask<>(store::close, true);
         Thread closer = new Thread(closing);
         closer.start();
@@ -436,7 +437,7 @@ final class PointReaderTest {
         mayResume.complete(true);
         closing.get();
         assertTrue(inFlight.isDone() && queued.isDone());
-        assertNull(store.startLoad(keys(0, 390, 400)));
+        assertNull(store.cold().startLoad(keys(0, 390, 400)));
         assertThrows(StorageException.class, () -> rows.read(key(0, 399), ReadMode.DISK));
         assertEquals(List.of(), openFiles());
         assertTrue(Thread.getAllStackTraces().keySet().stream().noneMatch(PointReaderTest::isReader));
@@ -452,8 +453,8 @@ final class PointReaderTest {
             }
         });
         keys(0, 0, 10).forEach(rows::check);
-        rows.store().load(keys(0, 10, 20));
-        assertTrue(keys(0, 10, 20).stream().allMatch(rows.store()::isInMemory));
+        rows.store().cold().load(keys(0, 10, 20));
+        assertTrue(keys(0, 10, 20).stream().allMatch(rows.store().cold()::isInMemory));
         assertEquals(0, rows.stat("point_answered_keys"));
         DiskReads.injectFaults(null);
         rows.review();

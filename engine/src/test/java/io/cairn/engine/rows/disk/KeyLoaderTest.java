@@ -41,7 +41,7 @@ class KeyLoaderTest {
                 AtomicBoolean ends = new AtomicBoolean();
                 CompletableFuture<?> loads = CompletableFuture.runAsync(() -> {
                     while (!ends.get()) {
-                        store.load(keys);
+                        store.cold().load(keys);
                     }
                 });
                 try {
@@ -80,15 +80,15 @@ class KeyLoaderTest {
             store.flush();
         }
         try (RocksRowStore store = RocksRowStore.open(directory, RocksOptions.small())) {
-            assertTrue(keys.stream().allMatch(store::isCold));
-            store.load(keys);
+            assertTrue(keys.stream().allMatch(store.cold()::isCold));
+            store.cold().load(keys);
             for (int i = 0; i < keys.size(); i++) {
                 WantedKey key = keys.get(i);
                 boolean isLong = SplitRow.isLong(rows.get(i));
-                assertTrue(store.isInMemory(key));
-                assertEquals(isLong && !key.needsValue(), store.isCold(new WantedKey(0, key.name(), true)));
+                assertTrue(store.cold().isInMemory(key));
+                assertEquals(isLong && !key.needsValue(), store.cold().isCold(new WantedKey(0, key.name(), true)));
                 // Without this, a primary would record no old row for its replicas.
-                assertEquals(!isLong || key.needsValue(), store.takeValueRead(RowHash.of(0, key.name())));
+                assertEquals(!isLong || key.needsValue(), store.cold().takeValueRead(RowHash.of(0, key.name())));
             }
         }
     }

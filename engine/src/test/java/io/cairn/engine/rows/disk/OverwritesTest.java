@@ -118,7 +118,7 @@ class OverwritesTest {
     }
 
     private void maintain() {
-        while (store.overwrites().maintain(KEYS, KEYS / 2)) {
+        while (store.cold().overwrites().maintain(KEYS, KEYS / 2)) {
             // A flush ends a step of the scan.
         }
     }
@@ -127,13 +127,13 @@ class OverwritesTest {
     private void missHeads(int from, int to) {
         for (int key = from; key < to; key++) {
             store.head(hash(key), 0, name(key), ReadMode.DISK);
-            store.overwrites().usedHead(hash(key));
+            store.cold().overwrites().usedHead(hash(key));
         }
     }
 
     /** Returns whether the table has the key, and requires that its attributes are current. */
     private boolean isKnown(int key) {
-        long attributes = store.overwrites().find(hash(key), 0, name(key));
+        long attributes = store.cold().overwrites().find(hash(key), 0, name(key));
         byte[] row = model[key];
         if (attributes != HeadAttributes.NONE) {
             assertEquals(
@@ -166,8 +166,8 @@ class OverwritesTest {
         assertEquals(20, stat("misses"));
         assertEquals(KEYS - 20, known(), "a cached key needs no table");
         assertEquals(stat("needed_bytes"), stat("bytes"));
-        assertFalse(store.isCold(new WantedKey(0, name(100), false, true)));
-        assertTrue(store.isCold(new WantedKey(0, name(100), false)));
+        assertFalse(store.cold().isCold(new WantedKey(0, name(100), false, true)));
+        assertTrue(store.cold().isCold(new WantedKey(0, name(100), false)));
 
         pool.lease(POOL_BYTES).close();
         assertEquals(0, stat("bytes"));
@@ -178,7 +178,7 @@ class OverwritesTest {
         maintain();
         assertEquals(KEYS - 41, known());
 
-        store.overwrites().maintain(0, 0);
+        store.cold().overwrites().maintain(0, 0);
         assertEquals(0, stat("bytes"));
     }
 
@@ -203,7 +203,7 @@ class OverwritesTest {
     void itsScanWaitsWhileUpkeepIsDeferred() {
         fill(10, 0);
         store.obey(() -> new Priorities(Phase.CATCHING_UP, false, true, false));
-        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
+        IntStream.range(0, 20).forEach(any -> store.cold().overwrites().replayedUnread());
         maintain();
         assertEquals(0, stat("scans"));
         store.obey(() -> Priorities.NORMAL);
@@ -214,7 +214,7 @@ class OverwritesTest {
     @Test
     void aReplicaBuildsItForTheWritesThatItsHintsHaveSpared() {
         fill(10, 0);
-        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
+        IntStream.range(0, 20).forEach(any -> store.cold().overwrites().replayedUnread());
         maintain();
         assertEquals(KEYS, known());
     }
@@ -227,8 +227,9 @@ class OverwritesTest {
         FutureTask<?> scans = new FutureTask<>(
                 () -> {
                     while (!isDone.get()) {
-                        store.overwrites().maintain(0, 0);
-                        IntStream.range(0, 20).forEach(any -> store.overwrites().replayedUnread());
+                        store.cold().overwrites().maintain(0, 0);
+                        IntStream.range(0, 20)
+                                .forEach(any -> store.cold().overwrites().replayedUnread());
                         maintain();
                         for (int flushes = 0; flushes < 3 && !isDone.get(); flushes++) {
                             store.flush();
@@ -278,7 +279,7 @@ class OverwritesTest {
         readAllAndScan();
         assertTrue(readsValuesFirst());
 
-        store.overwrites().assumed(name(0), HeadAttributes.PLAIN);
+        store.cold().overwrites().assumed(name(0), HeadAttributes.PLAIN);
         model[0] = null; // the attributes deny the value row
         set(0, string(MetaRow.NO_EXPIRY, 10));
         store.flush();

@@ -157,7 +157,7 @@ class ValueFirstReadsTest {
     @Test
     void aValueRowThatAWrongHintHasLeftIsNeverReturned() {
         readAllAndScan();
-        store.assumesHead();
+        store.cold().assumesHead();
         model[0] = null; // the hint denies the value row
         set(0, 10);
         readAllAndScan();
@@ -207,9 +207,10 @@ class ValueFirstReadsTest {
         CompletableFuture<?> background = CompletableFuture.runAsync(() -> {
             while (!ends.get()) {
                 int first = written.get();
-                store.load(IntStream.range(first, first + 8)
-                        .mapToObj(key -> new WantedKey(0, name(key % KEYS), true))
-                        .toList());
+                store.cold()
+                        .load(IntStream.range(first, first + 8)
+                                .mapToObj(key -> new WantedKey(0, name(key % KEYS), true))
+                                .toList());
                 store.scanValues();
             }
         });
@@ -223,7 +224,7 @@ class ValueFirstReadsTest {
                     default -> check(key);
                 }
                 if (step % KEYS == 0) {
-                    store.assumesHead(); // the scan begins again
+                    store.cold().assumesHead(); // the scan begins again
                 }
             }
         } finally {

@@ -361,7 +361,9 @@ public final class ServerInfo {
             stats.forEach((name, value) -> fields.add("rows_" + name, value));
             if (keyspace.store() instanceof DiskStore disk) {
                 fields.add("key_filter_state", disk.keyFilterState().name().toLowerCase(Locale.ROOT));
-                fields.add("point_reader_state", disk.pointReaderState().name().toLowerCase(Locale.ROOT));
+                fields.add(
+                        "point_reader_state",
+                        disk.cold().pointReaderState().name().toLowerCase(Locale.ROOT));
                 long compressed = stats.getOrDefault("compressed_bytes", 0L);
                 double ratio = compressed == 0 ? 1 : (double) stats.getOrDefault("uncompressed_bytes", 0L) / compressed;
                 fields.add("rows_compression_ratio", InfoValues.decimal(ratio, 2));

@@ -54,7 +54,7 @@ final class ColdKeys implements AutoCloseable {
             String key = prefix + ":" + used++ % KEYS;
             byte[] name = key.getBytes(StandardCharsets.US_ASCII);
             int namespace = server.context().keyspace().state().namespace(0, name);
-            if (server.context().keyspace().diskStore().isCold(new WantedKey(namespace, name, false))) {
+            if (server.context().keyspace().diskStore().cold().isCold(new WantedKey(namespace, name, false))) {
                 return key;
             }
         }

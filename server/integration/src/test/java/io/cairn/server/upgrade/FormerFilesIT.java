@@ -71,12 +71,14 @@ final class FormerFilesIT {
             Map<WantedKey, byte[]> metas = scan(store, Family.META);
             Map<WantedKey, byte[]> values = scan(store, Family.VALUES);
             store.reviewCaches(0);
-            assumeTrue(store.pointReaderState() == PointReaderState.RUNNING, () -> "" + store.pointReaderState());
-            store.load(List.copyOf(metas.keySet()));
+            assumeTrue(
+                    store.cold().pointReaderState() == PointReaderState.RUNNING,
+                    () -> "" + store.cold().pointReaderState());
+            store.cold().load(List.copyOf(metas.keySet()));
             assertEquals(0, store.stats().get("point_declined_keys"), path::toString);
             assertEquals(metas.size(), store.stats().get("point_answered_keys"), path::toString);
             metas.forEach((key, row) -> {
-                assertFalse(store.isCold(key));
+                assertFalse(store.cold().isCold(key));
                 assertArrayEquals(
                         SplitRow.isHead(row) ? SplitRow.join(row, values.get(key)) : row,
                         store.meta(
