@@ -55,12 +55,11 @@ public final class ColdKeys implements ColdReads {
     private final WriteBuffer buffer;
     private final Absence absence;
     private final ValueFirstReads valueFirst;
-    private final RecentReads recent = new RecentReads();
     private final KeyLookup.Store store;
     private final KeyReader reader;
     private final MultiGets multiGets;
     private final PointReaderKeeper points;
-    private final DeclinedKeys declined = new DeclinedKeys();
+    private final RecentKeys declined = new RecentKeys();
     private final AnswerCheck check;
     private final UnreadOverwrites overwrites;
 
@@ -83,13 +82,14 @@ public final class ColdKeys implements ColdReads {
         this.multiGets = new MultiGets(database);
         this.points = new PointReaderKeeper(database, directory, configured, metas != null);
         this.check = new AnswerCheck(database, buffer);
-        this.store = new KeyLookup.Store(buffer, metas, recent, valueFirst, declined, check);
+        this.store =
+                new KeyLookup.Store(buffer, metas, new RecentKeys(), new RecentKeys(), valueFirst, declined, check);
         this.reader = new KeyReader(database, store);
         UnreadOverwrites.Coldness coldness = (hash, namespace, key) ->
                 (metas == null || metas.peek(hash, namespace, key, SplitRow.HEAD_MAX_BYTES) == null)
                         && !buffer.mayContainKey(hash)
                         && !absence.isProved(hash, namespace, key);
-        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, recent);
+        this.overwrites = new UnreadOverwrites(database, coldness, valueFirst, store.headReads());
     }
 
     // ---- single keys
@@ -276,12 +276,12 @@ public final class ColdKeys implements ColdReads {
 
     @Override
     public boolean wasValueRead(int hash) {
-        return recent.hasValue(hash);
+        return store.valueReads().contains(hash);
     }
 
     @Override
     public boolean takeValueRead(int hash) {
-        return recent.takeValue(hash);
+        return store.valueReads().remove(hash);
     }
 
     /** @param flush flushes all writes whose batches have begun, or returns false */

@@ -2,6 +2,7 @@ package io.cairn.engine.rows.cold;
 
 import io.cairn.engine.rows.CorruptStoreException;
 import io.cairn.engine.rows.Family;
+import io.cairn.engine.rows.HeadAttributes;
 import io.cairn.engine.rows.MetaKey;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.SplitRow;
@@ -34,13 +35,21 @@ import org.jspecify.annotations.Nullable;
  * <p><i>Confined to one thread at a time.</i>
  */
 final class KeyLookup {
-    /** What all lookups of a store use. {@code metas} is null if the store has no row cache. */
+    /**
+     * What all lookups of a store use.
+     *
+     * @param metas null if the store has no row cache
+     * @param valueReads the keys whose values were read from the SST files
+     * @param headReads the strings whose heads were read from them, which the head table could have saved
+     * @param declined the keys that the point reader has declined, whose next lookups go straight to RocksDB
+     */
     record Store(
             WriteBuffer buffer,
             @Nullable RowCache metas,
-            RecentReads recent,
+            RecentKeys valueReads,
+            RecentKeys headReads,
             ValueFirstReads valueFirst,
-            DeclinedKeys declined,
+            RecentKeys declined,
             AnswerCheck check) {
         /** Returns the start of the cached row, which is {@link RowChanges#DELETED} if the key is cached as absent. */
         byte @Nullable [] cachedHead(WantedKey key, int hash) {
@@ -162,11 +171,13 @@ final class KeyLookup {
     private void foundHead(byte @Nullable [] row) {
         store.buffer.foundInMeta(row);
         if (!store.buffer.mayContainKey(hash)) {
-            store.recent.addValue(hash, row);
+            if (row != null && !SplitRow.isHead(row)) {
+                store.valueReads.add(hash);
+            }
             if (key.needsValue()) {
                 store.valueFirst.lookedUpHead(key.name(), row != null && SplitRow.isHead(row));
-            } else {
-                store.recent.addHead(hash, row);
+            } else if (row != null && HeadAttributes.of(row) != HeadAttributes.NONE) {
+                store.headReads.add(hash);
             }
         }
         continueAfterHead(row);
@@ -207,7 +218,7 @@ final class KeyLookup {
             return;
         }
         end(row);
-        store.recent.addValue(hash, row);
+        store.valueReads.add(hash);
         if (store.metas != null) {
             store.metas.fillJoined(hash, key.namespace(), key.name(), ofHead, row, fillStamp());
         }

@@ -56,7 +56,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
 
     private final Coldness coldness;
     private final ValueFirstReads valueFirst;
-    private final RecentReads recent;
+    private final RecentKeys headReads;
     private final MemoryPool pool;
     private final Share share;
     private final RecentCount demand = new RecentCount(0);
@@ -76,11 +76,11 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
     private double wideShare;
     private boolean isComplete; // whether a scan has passed all keys since the table last grew
 
-    UnreadOverwrites(RocksDatabase database, Coldness coldness, ValueFirstReads valueFirst, RecentReads recent) {
+    UnreadOverwrites(RocksDatabase database, Coldness coldness, ValueFirstReads valueFirst, RecentKeys headReads) {
         super("the head table", database);
         this.coldness = coldness;
         this.valueFirst = valueFirst;
-        this.recent = recent;
+        this.headReads = headReads;
         this.pool = database.tuning().options().pool();
         this.share = pool.join(Kind.HEAD_TABLE, this);
     }
@@ -112,7 +112,7 @@ final class UnreadOverwrites extends KeySummary implements Overwrites, PoolMembe
 
     @Override
     public void usedHead(int hash) {
-        if (recent.takeHead(hash)) {
+        if (headReads.remove(hash)) {
             misses.increment();
         }
     }
