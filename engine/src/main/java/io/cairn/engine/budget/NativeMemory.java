@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  *
  * <ul>
  *   <li>After {@link #close}, every access to its buffers throws an {@link IllegalStateException}, even one that is in
- *       progress. A lock-free reader treats that as a miss.
+ *       progress. A lock-free reader must then call {@link #readFailed}, and treats the read as a miss.
  *   <li>Never pass its buffers to JNI or to asynchronous I/O, which bypass that check.
  *   <li>It does not count against {@code -XX:MaxDirectMemorySize}, so its owner must limit it.
  *   <li>The owner must keep this object for as long as it uses the buffers. The garbage collector closes an unreachable one.
@@ -52,6 +52,14 @@ public final class NativeMemory implements AutoCloseable {
     /** The size of all instances in this process that have not been freed. */
     public static long allocatedBytes() {
         return ALLOCATED.get();
+    }
+
+    /**
+     * Must be called by a thread whose read has found the memory freed. To abort an access in progress, the JVM also interrupts
+     * the thread, which would close the next file channel that it uses. The server itself never interrupts such a reader.
+     */
+    public static void readFailed() {
+        Thread.interrupted();
     }
 
     /** Returns a view of a part, in the native byte order. */

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.rows.RowChanges;
 import io.cairn.engine.rows.RowCursor;
 import java.lang.invoke.MethodHandles;
@@ -283,6 +284,7 @@ final class RowLog {
         if (position >= tail) {
             throw failure;
         }
+        NativeMemory.readFailed();
     }
 
     private boolean isTorn(ByteBuffer segment, int at, int version, long position) {

@@ -102,6 +102,7 @@ final class HeadSlots {
                     ? attributes
                     : find(segment, otherBucket(first, print.id()), print.id());
         } catch (IllegalStateException segmentWasFreed) {
+            NativeMemory.readFailed();
             return HeadAttributes.NONE;
         }
     }

@@ -72,6 +72,7 @@ final class BloomBits {
                 found &= segment.get(block + (bit >>> 3)) >> (bit & 7);
             }
         } catch (IllegalStateException filterWasFreed) {
+            NativeMemory.readFailed();
             return true;
         }
         return found != 0;
@@ -83,6 +84,7 @@ final class BloomBits {
         try {
             return segments[(int) (offset / SEGMENT_BYTES)].get((int) (offset % SEGMENT_BYTES));
         } catch (IllegalStateException filterWasFreed) {
+            NativeMemory.readFailed();
             return 0;
         }
     }

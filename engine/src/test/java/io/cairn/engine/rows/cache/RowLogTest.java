@@ -1,6 +1,7 @@
 package io.cairn.engine.rows.cache;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -40,8 +41,10 @@ class RowLogTest {
     void aRecordThatIsFreedDuringAReadIsAMiss() {
         assertSame(RowLog.TORN, log.readInPlace(position, 0, 1, 0, KEY, row -> {
             free();
+            Thread.currentThread().interrupt(); // as the JVM does when it aborts an access in progress
             return new byte[] {row.get(0)};
         }));
+        assertFalse(Thread.interrupted(), "an interrupt would close the WAL");
     }
 
     @Test

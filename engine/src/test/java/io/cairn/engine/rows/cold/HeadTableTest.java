@@ -2,6 +2,7 @@ package io.cairn.engine.rows.cold;
 
 import static io.cairn.engine.entry.ByteText.bytes;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.entry.ValueType;
@@ -87,6 +88,7 @@ class HeadTableTest {
                     while (!isDone.get()) {
                         long attributes = slots.find(key);
                         assertTrue(attributes == 7 || attributes == HeadAttributes.NONE);
+                        assertFalse(Thread.interrupted(), "an interrupt would close the WAL");
                     }
                 },
                 null);
