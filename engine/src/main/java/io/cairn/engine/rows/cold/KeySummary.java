@@ -131,7 +131,7 @@ public abstract class KeySummary {
         }
         try {
             review();
-            if (database.priorities().defersUpkeep() && !isUrgent()) {
+            if (database.priorities().defersUpkeep() && !isUrgent() && (scan == null || !scan.isObsolete())) {
                 return false;
             }
             if (scan == null && Stopwatch.nanos() - notBeforeNanos >= 0) {

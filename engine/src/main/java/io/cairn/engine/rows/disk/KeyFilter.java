@@ -54,6 +54,7 @@ final class KeyFilter {
     private volatile @Nullable BloomBits next;
     private final List<KeyFilterFile> files = new ArrayList<>(); // during a save, the second replaces the first
     private long flushId;
+    private long deferredMaxBytes = -1; // the argument of a load that has been put off
     private boolean isFlushIncomplete; // a flush has failed, so RocksDB's state may not be the one after a crash
 
     /** Creates a filter that proves nothing yet, for a store with the given flush ID. */
@@ -114,6 +115,7 @@ final class KeyFilter {
 
     /** Adds the keys of a frozen table and of its spill, and then runs their flush, which must store the ID that it is given. */
     synchronized void flush(Table keys, @Nullable Spill spill, LongConsumer flush) {
+        loadIfDeferred(); // the saved filter must not miss this flush
         isFlushIncomplete = true;
         long id = newId();
         if (current != null || next != null || !files.isEmpty()) {
@@ -258,6 +260,19 @@ final class KeyFilter {
         current = bits;
         if (former != null) {
             former.free();
+        }
+    }
+
+    /** Puts off a {@link #load} until {@link #loadIfDeferred} or the first flush. */
+    synchronized void deferLoad(long maxBytes) {
+        deferredMaxBytes = maxBytes;
+    }
+
+    synchronized void loadIfDeferred() {
+        long maxBytes = deferredMaxBytes;
+        deferredMaxBytes = -1;
+        if (maxBytes >= 0) {
+            load(maxBytes);
         }
     }
 

@@ -107,6 +107,7 @@ final class KeyFilterKeeper extends KeySummary implements PoolMember {
     /** Does the work that is due, including a whole scan. */
     void maintain() {
         try {
+            filter.loadIfDeferred();
             while (round()) {
                 requested = null; // the filter that is being built has been allocated
             }
@@ -136,10 +137,13 @@ final class KeyFilterKeeper extends KeySummary implements PoolMember {
         discardIfUseless();
     }
 
-    /** Without a filter, each new key costs a lookup in the files. */
+    /** Without a filter, or with a full one, new keys cost lookups in the files. A paused scan would hold two filters. */
     @Override
     protected boolean isUrgent() {
-        return !filter.isReady() || hasPurgedKeys;
+        return !filter.isReady()
+                || hasPurgedKeys
+                || isScanning()
+                || sizes.isRebuildDue(filter.bytes(), filter.entries(), filter.entries());
     }
 
     @Override

@@ -93,6 +93,9 @@ public final class RocksRowStore implements DiskStore {
     /** Long rows reach RocksDB in a single write batch together with those of a full memtable, and must fit into it. */
     private static final long BATCH_BYTES_MAX = Integer.MAX_VALUE - (64L << 20);
 
+    /** A larger key filter is loaded after the start, which would otherwise grow with the number of keys. */
+    private static final long SMALL_FILTER_BYTES = 1 << 20;
+
     private final RocksDatabase database;
     private final RocksWriter writer;
     private final RocksOptions options;
@@ -131,7 +134,11 @@ public final class RocksRowStore implements DiskStore {
         StateCopy stateCopy = new StateCopy(database, directory);
         KeyFilter keys = new KeyFilter(directory, files.flushId(), options.flushThreads());
         // Before the write buffer exists, which may flush rows from the journal at once.
-        keys.load(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
+        keys.deferLoad(KeyFilterSizes.of(database.tuning().options()).maxLoadedBytes());
+        if (directory.resolve(KeyFilterFile.NAME).toFile().length() <= SMALL_FILTER_BYTES
+                || !database.hasRows(Family.META)) {
+            keys.loadIfDeferred();
+        }
         this.compression = new CompressionStatistics(database, directory);
 
         this.target = new FlushTarget(

@@ -90,6 +90,23 @@ class KeyFilterTest {
     }
 
     @Test
+    void aFlushBeforeADeferredLoadReachesTheSavedFilter() throws IOException {
+        KeyFilter first = saved();
+        first.flush(table(1), null, this::store);
+        first.closeFiles();
+
+        KeyFilter deferred = new KeyFilter(directory, storedId, 3);
+        opened.add(deferred);
+        deferred.deferLoad(BYTES);
+        assertFalse(deferred.isReady());
+        deferred.flush(table(2), null, this::store);
+        deferred.loadIfDeferred();
+        assertHas(deferred, 1, 2);
+        deferred.closeFiles();
+        assertHas(open(), 1, 2);
+    }
+
+    @Test
     void aFlushDuringAScanReachesBothFilters() throws IOException {
         KeyFilter filter = saved();
         filter.build(BYTES, bits -> {
