@@ -25,15 +25,14 @@ import org.slf4j.LoggerFactory;
  * that data's rows or expiry entry behind, or has made a count wrong. Nothing else would reveal it, because the key then
  * equals the primary's.
  *
- * <p>It checks the counts and references in a checkpoint, within five minutes after the node has caught up by trusting a short
- * string, at most once per day or start, and with at most a quarter of a core. A finding counts as a contradicted hint.
+ * <p>It checks the counts and references in a checkpoint, within five minutes after a replay that has trusted a short
+ * string has ended, at most once per day or start, and with at most a quarter of a core. A finding counts as a contradicted hint.
  *
  * <p>It runs only if the disk has twice {@code min-free-disk-bytes} free. The hints for SETs do not cause a check.
  *
  * <p><i>Confined to the {@code reference-check} thread.</i>
  */
 final class ReferenceCheck {
-
     static final long ROUND_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(ReferenceCheck.class);
@@ -51,7 +50,6 @@ final class ReferenceCheck {
     private final EngineContext context;
     private final DataDirectory data;
     private final BooleanSupplier mustStop;
-
     private long nextMillis = Long.MIN_VALUE;
     private long workBeganNanos;
     private int checks;

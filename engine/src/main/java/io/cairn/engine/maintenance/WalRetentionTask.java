@@ -156,10 +156,9 @@ final class WalRetentionTask {
         boolean isWalLong =
                 keyspace.state().offset() - keyspace.durableOffset() > (isLongAgo ? Math.min(EARLY_BYTES, max) : max);
         boolean isFlushing = keyspace.store() instanceof DiskStore disk && disk.isFlushing();
-        // Persisting new IDs only spares their next change a flush.
+        // Persisting new IDs spares the next failover a flush, so it waits only as long as clients do.
         return (isWalLong && !isFlushing)
-                || (!keyspace.ids().isDurable()
-                        && !context.phases().priorities().defersUpkeep());
+                || (!keyspace.ids().isDurable() && !context.phases().defersMisses());
     }
 
     private void retain(Keyspace keyspace, Wal wal) throws IOException {

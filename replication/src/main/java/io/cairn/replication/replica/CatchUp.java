@@ -61,7 +61,7 @@ public final class CatchUp {
     private volatile long primaryOffset;
     private volatile boolean isFarBehind;
     private volatile boolean isLagging;
-    private volatile boolean hasAnswer; // since the node started as a replica
+    private volatile boolean hasAnswer; // since the node started
     private volatile boolean isLinked;
     private volatile long applyUpTo; // the offset at which the replica started, or ceased to be far behind
     private volatile Sample older = new Sample(0, 0);
@@ -75,7 +75,7 @@ public final class CatchUp {
 
     /** Reads whether the node was far behind when it stopped. Call it before the first link starts. */
     public void open() {
-        hasAnswer = !engine.isReplica();
+
         engine.context().phases().primaryOffset(() -> !hasAnswer ? PhaseTracker.UNKNOWN : isLinked ? primaryOffset : 0);
         OptionalLong recorded = file.read();
         isFarBehind = recorded.isPresent();

@@ -153,7 +153,7 @@ final class CdsTrainingRun {
 
     private static Configuration configuration(Path directory, String... more) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--bind", "127.0.0.1", "--port", "0", "--save", ""));
-        Collections.addAll(arguments, "--rocksdb-row-cache-bytes", ROW_CACHE);
+        Collections.addAll(arguments, "--rocksdb-row-cache-bytes", ROW_CACHE, "--min-free-disk-bytes", "0");
         Collections.addAll(
                 arguments, "--dir", Files.createDirectories(directory).toString());
         Collections.addAll(arguments, more);

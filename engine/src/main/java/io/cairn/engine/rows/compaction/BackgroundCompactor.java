@@ -139,6 +139,7 @@ final class BackgroundCompactor {
     void runOnce(long nowMillis, LongSupplier spareBytes) {
         ManualCompaction.Status requested = manual.status();
         if (database.priorities().defersUpkeep() && !requested.isInProgress() && !(state instanceof Manual)) {
+            inventory.families.forEach(family -> inventory.list(family, nowMillis)); // for INFO
             return;
         }
         try {
@@ -160,7 +161,6 @@ final class BackgroundCompactor {
     }
 
     private void findWork(long nowMillis) {
-
         if (!writes.check(nowMillis)) {
             return;
         }

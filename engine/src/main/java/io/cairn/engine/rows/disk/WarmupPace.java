@@ -51,7 +51,7 @@ final class WarmupPace {
         awaitTurn(database);
         LockSupport.parkNanos(
                 this,
-                isDispensable.test(family)
+                isDispensable.test(family) && !database.priorities().defersMisses() // waiting requests count no misses
                         ? rows * NANOS_PER_DISPENSABLE_ROW
                         : pauseNanos(
                                 rows,

@@ -158,7 +158,6 @@ public enum HeapLimit {
     MEMTABLE(Kind.THRESHOLD, ofHeap(1, 8).atMostMib(1024)),
     /** Each of the three buffers for the temporary files of a large write. */
     SPILL_BUFFER(Kind.THRESHOLD, ofHeap(1, 24).atMostMib(16)),
-
     /** The blobs that the threads of a scan read at once. */
     SCANNED_BLOBS(Kind.THRESHOLD, ofSpare(1, 4));
 
