@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Allocates the off-heap memory of the row cache in chunks, and hands it out in segments. A chunk whose segments have
  * all been released is freed at once, even if lock-free readers still refer to it. Index tables
- * are never released, so they have chunks of their own.
+ * are freed only by {@link #close}, so they have chunks of their own.
  *
  * <p>If the system refuses memory, the cache continues at its current size.
  *
@@ -65,6 +65,7 @@ final class CacheMemory {
     private final IdentityHashMap<ByteBuffer, Chunk> inUse = new IdentityHashMap<>();
     private final Deque<Chunk> tables = new ArrayDeque<>();
     private boolean isExhausted; // the system has refused memory
+    private boolean isClosed;
     private volatile long bytes;
     private volatile long limitBytes = Long.MAX_VALUE;
 
@@ -111,7 +112,7 @@ final class CacheMemory {
     }
 
     private boolean mayGrow() {
-        return !isExhausted && bytes + chunkBytes <= limitBytes;
+        return !isClosed && !isExhausted && bytes + chunkBytes <= limitBytes;
     }
 
     /** Returns a segment for the log, or null if the cache must recycle one of its own. */
@@ -220,6 +221,9 @@ final class CacheMemory {
                 synchronized (this) {
                     ready.add(chunk);
                     bytes += chunkBytes;
+                    if (isClosed) { // during the allocation
+                        releaseReady();
+                    }
                 }
             }
         }
@@ -233,5 +237,18 @@ final class CacheMemory {
     synchronized void releaseReady() {
         ready.forEach(this::free);
         ready.clear();
+    }
+
+    /** Frees the index tables and the memory that was allocated in advance. The log must have released its segments. */
+    synchronized void close() {
+        isClosed = true;
+        releaseReady();
+        tables.forEach(this::free);
+        tables.clear();
+    }
+
+    /** Whether the index tables may have been freed. */
+    synchronized boolean isClosed() {
+        return isClosed;
     }
 }

@@ -99,13 +99,12 @@ final class CacheSizer implements PoolMember {
         }
     }
 
-    /** Stops the thread, and frees the rows. */
+    /** Stops the thread, and frees all memory of the cache. */
     void close() {
         isClosed = true;
         LockSupport.unpark(thread);
         share.close();
         memory.limitBytes(0);
-        memory.releaseReady();
-        rows.clear();
+        rows.close();
     }
 }

@@ -112,7 +112,7 @@ public final class CachedRows implements AutoCloseable {
         collections.stats(stats, capacityBytes());
     }
 
-    /** Leaves the pool, and frees the rows. The cache can still be used. */
+    /** Leaves the pool, and frees all memory. The cache can still be called, but it finds no rows and takes none. */
     @Override
     public void close() {
         sizer.close();

@@ -1,5 +1,6 @@
 package io.cairn.engine.rows.cache;
 
+import io.cairn.engine.budget.NativeMemory;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
@@ -95,9 +96,14 @@ final class RowIndex {
             return positionOf(content(slot));
         }
 
-        /** The raw content of a slot, which may be slightly stale. */
+        /** The raw content of a slot, which may be slightly stale. All slots of a freed table are empty. */
         long content(int slot) {
-            return (long) SLOT.get(slots, slot * Long.BYTES);
+            try {
+                return (long) SLOT.get(slots, slot * Long.BYTES);
+            } catch (IllegalStateException e) {
+                requireClosed(e);
+                return 0;
+            }
         }
 
         boolean isReferenced(int slot) {
@@ -219,6 +225,14 @@ final class RowIndex {
         bitsMax = bits;
         ByteBuffer first = Objects.requireNonNull(memory.table(), "an index always gets its first table");
         tables = new Table[] {new Table(first, 0)};
+    }
+
+    /** Rethrows the failure of a read, unless the cache has been closed and its tables have therefore been freed. */
+    private void requireClosed(IllegalStateException failure) {
+        if (!memory.isClosed()) {
+            throw failure;
+        }
+        NativeMemory.readFailed();
     }
 
     private static long positionOf(long content) {

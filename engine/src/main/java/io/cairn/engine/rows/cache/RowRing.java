@@ -64,6 +64,7 @@ final class RowRing {
     private Runnable grew = () -> {};
     private volatile RowLog log;
     private boolean isHeld;
+    private boolean isClosed;
     private int survivors; // of the last sweep
     private int toDecline;
     private int unused; // keeps the touches from being optimized away
@@ -112,7 +113,7 @@ final class RowRing {
 
     /** Whether a record can be added without an eviction. */
     boolean hasRoom(int size) {
-        return log.hasSpace(size) || memory.hasSegment();
+        return !isClosed && (log.hasSpace(size) || memory.hasSegment());
     }
 
     /** The key's slot in its index table, or -1. */
@@ -133,7 +134,7 @@ final class RowRing {
      * @param replaces whether the key has a record; its slot is then replaced atomically, so that no reader misses both
      */
     boolean insert(int kind, int hash, int namespace, byte[] key, byte @Nullable [] row, boolean replaces) {
-        if (isHeld || !reserve(RowLog.recordBytes(key, row))) {
+        if (isClosed || isHeld || !reserve(RowLog.recordBytes(key, row))) {
             return false;
         }
         int slot = replaces ? locate(kind, hash, namespace, key) : -1; // reserve() may have evicted it
@@ -233,6 +234,9 @@ final class RowRing {
      * that take longer to read again than a sweep takes.
      */
     boolean makeRoom(int size) {
+        if (isClosed) {
+            return false;
+        }
         for (int sweeps = 0; sweeps < FORCED_SWEEPS_MAX && !isHeld && !log.hasSpace(size); sweeps++) {
             toDecline = 0;
             reserve(size);
@@ -268,7 +272,7 @@ final class RowRing {
     boolean releaseSegment() {
         lock.lock();
         try {
-            if (isHeld || log.segments() <= CacheMemory.MIN_SEGMENTS || log.isExhausted()) {
+            if (isClosed || isHeld || log.segments() <= CacheMemory.MIN_SEGMENTS || log.isExhausted()) {
                 return false;
             }
             ByteBuffer emptied = sweepOldest();
@@ -285,17 +289,37 @@ final class RowRing {
     void clear() {
         lock.lock();
         try {
-            for (Owner cache : caches) {
-                cache.clearing();
+            if (!isClosed) {
+                removeAll();
+                log = newLog();
             }
-            log.releaseAll().forEach(memory::release);
-            index.clear();
-            log = newLog();
-            Arrays.fill(rows, 0);
-            Arrays.fill(liveBytes, 0);
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Removes all rows and frees all memory, including the index. Lookups then miss, and insertions fail. Takes the lock. */
+    void close() {
+        lock.lock();
+        try {
+            if (!isClosed) {
+                isClosed = true;
+                removeAll();
+                memory.close();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private void removeAll() {
+        for (Owner cache : caches) {
+            cache.clearing();
+        }
+        log.releaseAll().forEach(memory::release);
+        index.clear();
+        Arrays.fill(rows, 0);
+        Arrays.fill(liveBytes, 0);
     }
 
     /**

@@ -2,11 +2,13 @@ package io.cairn.engine.rows.cache;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.cairn.engine.budget.MemoryPool;
+import io.cairn.engine.budget.NativeMemory;
 import io.cairn.engine.rows.BatchRows;
 import io.cairn.engine.rows.Family;
 import io.cairn.engine.rows.RowChanges;
@@ -14,6 +16,7 @@ import io.cairn.engine.rows.RowHash;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -186,6 +189,75 @@ class CachedRowsTest {
             done.set(true);
         }
         reader.join();
+    }
+
+    /** The garbage collector may free the memory of earlier tests meanwhile, so the total of the process may also fall. */
+    @Test
+    void closeFreesAllMemoryWithoutACollection() {
+        long others = NativeMemory.allocatedBytes() - memory.bytes();
+        read(metas, 0, ROWS / 2); // splits the index
+        memory.prepare();
+        rows.close();
+        long leaked = NativeMemory.allocatedBytes() - others;
+        assertTrue(leaked <= 0, "still allocated: " + leaked);
+        assertEquals(0, memory.bytes());
+    }
+
+    @Test
+    void aChunkThatIsAllocatedInAdvanceDuringCloseIsFreed() {
+        AtomicBoolean closes = new AtomicBoolean();
+        CachedRows[] closing = new CachedRows[1];
+        CacheMemory late = new CacheMemory(BYTES, bytes -> {
+            if (closes.get()) {
+                closing[0].close();
+            }
+            return new NativeMemory(bytes);
+        });
+        closing[0] = new CachedRows(BYTES, late, MemoryPool.unlimited());
+        closes.set(true);
+        late.prepare();
+        assertEquals(0, late.bytes());
+    }
+
+    @Test
+    void aClosedCacheMissesAndTakesNoRows() {
+        read(metas, 0, 100);
+        rows.close();
+        BatchRows batch = new BatchRows();
+        batch.begins(7);
+        batch.putNew(Family.ROWS, key(1), value(1));
+        elements.committed(batch);
+        rows.collections().committed(batch);
+        assertSame(RowCache.MISS, elements.find(RowHash.of(key(1)), 0, key(1)));
+        assertFalse(metas.refill(List.of(new RowCache.Row(RowHash.of(key(1)), 0, key(1), value(1)))));
+        metas.clear();
+        rows.close();
+        assertEquals(100, read(metas, 0, 100));
+        assertEquals(100, read(metas, 0, 100));
+        assertEquals(0, rows.rowCount());
+        assertEquals(0, memory.bytes());
+    }
+
+    @Test
+    void aReaderThatRacesWithCloseGetsItsRowOrAMiss() {
+        for (int round = 0; round < 50; round++) {
+            CachedRows closing = new CachedRows(BYTES, new CacheMemory(BYTES), MemoryPool.unlimited());
+            RowCache cache = closing.of(RowCache.Kind.METAS);
+            read(cache, 0, 10);
+            CompletableFuture<Boolean> started = new CompletableFuture<>();
+            CompletableFuture<Void> reader = CompletableFuture.runAsync(
+                    () -> {
+                        started.complete(true);
+                        while (read(cache, 0, 10) == 0) {
+                            Thread.onSpinWait();
+                        }
+                        assertFalse(Thread.interrupted(), "an interrupt would close the WAL");
+                    },
+                    task -> Thread.ofPlatform().daemon().start(task));
+            started.join();
+            closing.close();
+            reader.join();
+        }
     }
 
     /** Reads rows as the store does, checks them, and returns the number of misses. */
