@@ -6,7 +6,6 @@ import io.cairn.server.differential.Peer;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
-import io.cairn.testing.Variant;
 import io.cairn.testing.server.RunningServer;
 import java.io.IOException;
 
@@ -17,7 +16,6 @@ final class FamiliesIT {
     private static final int TRANSACTIONS = 300;
 
     @Seeded(runs = 1, longRuns = 10)
-    @Variant
     void answersAsARealServerDoesFromMemory(long seed) throws IOException {
         try (RunningServer ours = RunningServer.inMemory("--stream-node-max-entries", "1")) {
             compare(seed, ours);
@@ -25,7 +23,6 @@ final class FamiliesIT {
     }
 
     @Seeded(runs = 1, longRuns = 10)
-    @Variant
     void answersAsARealServerDoesFromDisk(long seed) throws IOException {
         try (RunningServer ours = RunningServer.start("--stream-node-max-entries", "1")) {
             compare(seed, ours);

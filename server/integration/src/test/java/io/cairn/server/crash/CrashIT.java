@@ -6,7 +6,6 @@ import io.cairn.engine.keyspace.state.Step;
 import io.cairn.testing.LiveDirectory;
 import io.cairn.testing.Seeded;
 import io.cairn.testing.Tier;
-import io.cairn.testing.Variant;
 import io.cairn.testing.nodes.CrashingServer;
 import io.cairn.testing.nodes.CrashingServer.Way;
 import io.cairn.testing.nodes.Node;
@@ -57,19 +56,16 @@ class CrashIT {
     }
 
     @Seeded(runs = 1, longRuns = 20)
-    @Variant
     void serverThatSyncsAlwaysKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, false, "always");
     }
 
     @Seeded(runs = 2, longRuns = 20)
-    @Variant
     void serverInMemoryKeepsWhatItAcknowledged(long seed) throws Exception {
         lives(seed, true, "everysec");
     }
 
     @Seeded(runs = 2, longRuns = 20)
-    @Variant
     void serverOnSixteenCpusKeepsWhatItAcknowledged(long seed) throws Exception {
         cpus = 16;
         lives(seed, false, "everysec");

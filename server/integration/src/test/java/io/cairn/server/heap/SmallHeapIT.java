@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.cairn.server.Main;
 import io.cairn.server.differential.RemoteSubject;
 import io.cairn.testing.RotatedArguments;
-import io.cairn.testing.Variant;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
 import io.cairn.testing.server.CommandRun;
@@ -395,7 +394,6 @@ final class SmallHeapIT {
 
     /** The parser streams strings, but holds several copies of a name or number. */
     @Test
-    @Variant
     void refusesJsonNamesAndNumbersThatExceedTheHeap() throws IOException {
         String digits = "1".repeat(7_000_000);
         try (RemoteSubject client = new RemoteSubject(port)) {
@@ -534,7 +532,6 @@ final class SmallHeapIT {
 
     /** Whether a buffer that doubles exhausts the heap depends on its first size, so each has several. */
     @Test
-    @Variant
     void refusesTextsThatGrowBeyondTheHeap() throws IOException {
         try (RemoteSubject client = new RemoteSubject(port)) {
             for (int length = 60_000; length < 120_000; length += 15_000) {
@@ -695,7 +692,6 @@ final class SmallHeapIT {
 
     /** What a script writes comes from no client, which would have had to ask for it. */
     @Test
-    @Variant
     void refusesScriptsWhoseWritesExceedTheBudget() throws Exception {
         String script =
                 "local v = string.rep('x', 100000) for i = 1, 1000 do redis.call('SET', ARGV[1] .. i, v .. i) end";
@@ -709,7 +705,6 @@ final class SmallHeapIT {
 
     /** They have a quarter of the heap together. */
     @Test
-    @Variant
     void abortsScriptsThatUseTooMuchMemory() throws Exception {
         List<String> scripts = List.of(
                 "local s = 'x' for i = 1, 40 do s = s .. s end",

@@ -89,7 +89,6 @@ final class SerializabilityIT {
     }
 
     @Seeded(runs = 1, longRuns = 50)
-    @Variant
     void withSlowReads(long seed) throws Exception {
         try (SlowReads slow = new SlowReads(seed);
                 RunningServer server = slow.start("--io-threads", "4")) {

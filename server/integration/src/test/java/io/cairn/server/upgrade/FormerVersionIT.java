@@ -27,7 +27,6 @@ import io.cairn.snapshot.digest.DumpDigest;
 import io.cairn.snapshot.rdb.RdbEvents;
 import io.cairn.snapshot.rdb.RdbReadOptions;
 import io.cairn.testing.LiveDirectory;
-import io.cairn.testing.RotatedArguments;
 import io.cairn.testing.nodes.Endpoint;
 import io.cairn.testing.peer.Await;
 import io.cairn.testing.peer.FreePort;
@@ -153,7 +152,6 @@ class FormerVersionIT {
                 GROUP,
                 REPLICA
             })
-    @RotatedArguments(oneIn = 3)
     void opensTheDirectoryOfAReleasedVersion(String name) throws IOException {
         unpack("former/" + name + ".zip", directory);
         DumpDigest.Sum expected = digest(directory.resolve("expected.rdb"));
