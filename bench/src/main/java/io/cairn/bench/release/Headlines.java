@@ -40,7 +40,7 @@ record Headlines(ReportData data, WeakestRates weakest) {
         add(
                 table,
                 "1.1 GB of hashes in 512 MiB",
-                data.workload("a replica's restart and partial resync, seconds", "hashes", "partial resync"),
+                new CrashContent(data).resync("a replica's restart and partial resync, seconds", "hashes"),
                 KVROCKS,
                 SECONDS);
         add(
