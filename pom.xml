@@ -1044,23 +1044,6 @@ java.lang.Runtime#maxMemory()
       </build>
     </profile>
 
-    <!-- For bin/.lints, which asks for the class path of the compiler's plugins. -->
-    <profile>
-      <id>compiler-plugins</id>
-      <dependencies>
-        <dependency>
-          <groupId>com.google.errorprone</groupId>
-          <artifactId>error_prone_core</artifactId>
-          <version>${errorprone.version}</version>
-        </dependency>
-        <dependency>
-          <groupId>com.uber.nullaway</groupId>
-          <artifactId>nullaway</artifactId>
-          <version>${nullaway.version}</version>
-        </dependency>
-      </dependencies>
-    </profile>
-
     <!-- For packaging/release: adds source and Javadoc jars. server/tools adds the bill of materials. -->
     <profile>
       <id>release</id>

@@ -77,16 +77,6 @@ final class EarlyFailureIT {
     }
 
     @Test
-    void onlyTheLintsHaveTheCompilerPluginsOnTheClassPath() throws Exception {
-        checkout.goal("test-compile", "echo \"$_JAVA_OPTIONS\" >of-lints");
-        checkout.goal("verify", "echo \"$_JAVA_OPTIONS\" >of-tests; report io.cairn.SomeIT 1");
-        checkout.run(0, "--ci");
-        String options = checkout.read("of-lints");
-        assertTrue(options.endsWith("/maven/boot/plexus-classworlds-1.jar:a b.jar:c.jar\"\n"), options);
-        assertFalse(checkout.read("of-tests").contains("java.class.path"));
-    }
-
-    @Test
     void signalStopsTheTests() throws Exception {
         checkout.goal("verify", HANGING_TESTS);
         Process run = checkout.start("--ci");

@@ -25,8 +25,7 @@ final class FakeCheckout {
             }
             for goal; do :; done
             case $goal in
-                -v) echo 'Apache Maven 3.10.0' && echo "Maven home: $PWD/maven" ;;
-                dependency:build-classpath) printf 'a b.jar:c.jar' >target/compiler-plugins ;;
+                -v) echo 'Apache Maven 3.10.0' ;;
                 spotless:check | test-compile | verify) echo "$*" >>calls && . "./goals/$goal" ;;
             esac
             """;
@@ -54,7 +53,6 @@ final class FakeCheckout {
         stub("path/node", "echo v26.0.0");
         stub("path/apt-get", "false");
         stub("path/mvn", MAVEN);
-        write("maven/boot/plexus-classworlds-1.jar", "");
         write(".ci/test-times", "# A comment.\n");
         write("jdk/release", "JAVA_VERSION=\"25\"\n");
         write("server/frameworks/node/package.json", "");
