@@ -75,7 +75,6 @@ public final class CatchUp {
 
     /** Reads whether the node was far behind when it stopped. Call it before the first link starts. */
     public void open() {
-
         engine.context().phases().primaryOffset(() -> !hasAnswer ? PhaseTracker.UNKNOWN : isLinked ? primaryOffset : 0);
         OptionalLong recorded = file.read();
         isFarBehind = recorded.isPresent();

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * Decides the {@link Phase} of an engine, and which optional work waits.  The tasks only choose their own pace.
+ * Decides the {@link Phase} of an engine, and which optional work waits. The tasks only choose their own pace.
  *
  * <pre>
  *   phase         lasts                                                   warm-up   upkeep

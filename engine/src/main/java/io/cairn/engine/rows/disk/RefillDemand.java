@@ -8,8 +8,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Finds the scans of a {@link CacheRefill} that only take CPU time from clients: the cache is busy, and none of its
- * recent misses would be prevented by the scan. That is always true of a scan that omits the values, after which a read still
- * needs the disk.
+ * recent misses would be prevented by the scan. While the engine warms up, a scan that omits the values counts too,
+ * because a read still needs the disk after it.
  *
  * <p><i>Thread-safe.</i>
  */
